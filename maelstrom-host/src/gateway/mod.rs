@@ -27,13 +27,18 @@ use tokio::{
 };
 use tracing::{info, warn};
 
-use self::{monitor::Monitor, request::USAGE, request_limiter::RequestLimiter};
+use self::{
+    monitor::{MetricsSite, Monitor},
+    request::USAGE,
+    request_limiter::RequestLimiter,
+};
 use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
     client::raw::{Finding, RawClient},
     host::Verdicts,
     http_server::{
-        HEALTH_PATHS, JSON, MAX_REFUSALS, Request, Response, Server, Site, TEXT, is_get, response,
+        HEALTH_PATHS, JSON, ListedName, MAX_REFUSALS, OwnNames, Request, Response, Server, Site, TEXT,
+        is_get, response,
     },
     transport::{ClientTransport, budget::Budget},
 };
@@ -61,6 +66,7 @@ struct Gateway {
     /// The client, or why there is none yet.
     client: watch::Sender<Result<RawClient>>,
     monitor: Arc<Monitor>,
+    names: OwnNames,
     requests: RequestLimiter,
     responses: Budget,
     /// The document is large, so one request for it at a time shares the connection with the calls.
@@ -71,13 +77,14 @@ struct Gateway {
 /// A gateway that listens, and does not serve yet.
 pub struct Socket {
     server: Server,
+    names: OwnNames,
     max_connections: usize,
     signals: Signals,
 }
 
 impl Socket {
     /// `files_of_host` are the files that a host in the same process needs.
-    pub fn bind(address: &ListenAddress, files_of_host: usize) -> Result<Self> {
+    pub fn bind(address: &ListenAddress, listed: Option<ListedName>, files_of_host: usize) -> Result<Self> {
         let signals = Signals::catch()?;
         let max_connections = raise_limit_of_files(files_of_host);
         let server = Server::bind(address, max_connections)?;
@@ -86,7 +93,9 @@ impl Socket {
         if !server.address.ip().is_loopback() {
             warn!("whoever reaches this address can call the service, so let only your proxy reach it");
         }
-        Ok(Self { server, max_connections, signals })
+
+        let names = OwnNames { address: address.clone(), listed };
+        Ok(Self { server, names, max_connections, signals })
     }
 
     /// Runs until SIGTERM, SIGINT or SIGHUP. It fails if its options or credentials are wrong.
@@ -97,11 +106,13 @@ impl Socket {
         service: &str,
         connect: impl FnOnce() -> F + Clone + Send + 'static,
     ) -> Result<()> {
-        let Self { server, max_connections, mut signals } = self;
+        let Self { server, names, max_connections, mut signals } = self;
 
         let monitor = Arc::new(Monitor::new(service, host));
         if let Some(address) = metrics {
-            let (server, site) = (Server::bind(address, MAX_METRICS_CONNECTIONS)?, Arc::clone(&monitor));
+            let server = Server::bind(address, MAX_METRICS_CONNECTIONS)?;
+            let names = OwnNames { address: address.clone(), listed: names.listed.clone() };
+            let site = Arc::new(MetricsSite { monitor: Arc::clone(&monitor), names });
 
             info!("the metrics are at http://{}/metrics", server.address);
             tokio::spawn(async move { server.serve(site).await });
@@ -109,6 +120,7 @@ impl Socket {
 
         let gateway = Arc::new(Gateway {
             monitor,
+            names,
             client: watch::Sender::new(Err(Error::temporarily_unavailable(
                 "the gateway has not found its service yet",
             ))),
@@ -170,6 +182,8 @@ impl Gateway {
         request::check_head(&request)?;
 
         if is_get(&request) && request.uri().path() == OPENAPI_PATH {
+            self.names.check(&request).map_err(Answer::forbidden)?;
+
             let client = self.client().await?;
             let _turn = self.openapi_turn.lock().await;
             return Ok(client.openapi().await);

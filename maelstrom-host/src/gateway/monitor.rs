@@ -2,7 +2,7 @@
 
 use std::{
     convert::Infallible,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -20,7 +20,7 @@ use crate::{
     client::raw::{Finding, RawClient},
     host::Verdicts,
     http_server::{
-        LIVENESS_PATH, Request, Response, Site, TEXT, answer_health_check, is_get, response,
+        LIVENESS_PATH, OwnNames, Request, Response, Site, TEXT, answer_health_check, is_get, response,
         response_to_health_check,
     },
 };
@@ -38,6 +38,12 @@ pub(super) struct Monitor {
     started: Instant,
     state: Mutex<State>,
     outage_ended: Notify,
+}
+
+/// What the gateway's port for metrics serves.
+pub(super) struct MetricsSite {
+    pub(super) monitor: Arc<Monitor>,
+    pub(super) names: OwnNames,
 }
 
 #[derive(Default)]
@@ -150,15 +156,18 @@ impl Monitor {
     }
 }
 
-impl Site for Monitor {
+impl Site for MetricsSite {
     async fn respond(&self, request: Request) -> Response {
-        if let Some(answer) = self.answer_health_check(&request) {
+        if let Some(answer) = self.monitor.answer_health_check(&request) {
             return answer;
+        }
+        if let Err(reason) = self.names.check(&request) {
+            return response(StatusCode::FORBIDDEN, TEXT, format!("{reason}\n"));
         }
 
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
-                response(StatusCode::OK, TEXT_FORMAT, self.metrics())
+                response(StatusCode::OK, TEXT_FORMAT, self.monitor.metrics())
             }
             _ => response(
                 StatusCode::NOT_FOUND,

@@ -54,6 +54,7 @@ pub use self::{
 };
 use crate::{
     cli::{listen_address::ListenAddress, signals::Signals},
+    http_server::ListedName,
     rules::{
         Admission, Decision, Health, Neighbours, Refusal, Reports, STATUS_POLL_INTERVAL, check_health,
         report::{Claim, NodeState, Report, unix_millis},
@@ -89,6 +90,8 @@ pub struct HostConfig {
     pub arguments: Vec<OsString>,
     pub timing: Timing,
     pub metrics: Option<ListenAddress>,
+    /// Prometheus may ask by this name. `None` unless the transport has a list of addresses.
+    pub listed_name: Option<ListedName>,
     /// Where the host publishes its health.
     pub verdicts: Verdicts,
     /// Removes the secrets of the transport from the environment of the node.
@@ -189,7 +192,7 @@ impl<T: HostTransport> Supervisor<T> {
         let admission = Admission::new(config.service.clone(), &config.id, contents)
             .map_err(|refusal| config.explain(&refusal))?;
 
-        let serve = |address| Metrics::serve(address, &service, &config.id, config.verdicts.clone());
+        let serve = |address| Metrics::serve(address, &service, &config);
         let metrics = config.metrics.as_ref().map(serve).transpose()?;
 
         let id = format!("{:016x}", rand::random::<u64>());

@@ -1,6 +1,7 @@
 //! The HTTP/1.1 server of the gateway and of a host's metrics. It bounds connections, heads and idle times.
 
 mod health;
+mod names;
 mod socket;
 
 use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
@@ -28,6 +29,8 @@ use tokio::{
 pub(crate) use self::health::{
     HEALTH_PATHS, LIVENESS_PATH, Verdict, answer_health_check, response_to_health_check,
 };
+pub use self::names::ListedName;
+pub(crate) use self::names::OwnNames;
 use self::socket::Socket;
 use crate::cli::listen_address::ListenAddress;
 

@@ -34,6 +34,7 @@ use crate::{
     event_loop::as_task,
     gateway,
     host::{self, HostConfig, Timing, Verdicts},
+    http_server::ListedName,
     operator::operate_single,
     rules::identity::Identity,
     transport::names::{given_name, service_name},
@@ -76,8 +77,9 @@ pub(super) async fn run_member(
     let stored = Identity::read(&data).ok().flatten().and_then(|identity| identity.service);
     let service =
         stored.filter(|name| *name == own.service).or_else(|| given_name(&own.service).map(str::to_owned));
-    let config =
+    let mut config =
         node.into_config(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
+    config.listed_name = Some(listed_name(folder.clone()));
 
     run(config, http, Some((listener, folder))).await
 }
@@ -121,6 +123,7 @@ impl NodeArguments {
             arguments,
             timing,
             metrics,
+            listed_name: None,
             verdicts: Verdicts::default(),
             hide_secrets: |_| {},
         }
@@ -186,14 +189,23 @@ async fn run_gateway(
     };
 
     let (ending, ended) = oneshot::channel();
+    let listed = routes.folder.clone().map(listed_name);
 
     let serve = async move || {
-        let socket = gateway::Socket::bind(&address, MAX_FILES).map_err(|error| error.context("`--http`"))?;
+        let socket =
+            gateway::Socket::bind(&address, listed, MAX_FILES).map_err(|error| error.context("`--http`"))?;
         socket.serve(None, Some(host), &service, || direct::client::Transport::connect(routes)).await
     };
     thread::Builder::new().name("maelstrom-gateway".to_owned()).spawn(|| ending.send(block_on(serve())))?;
 
     ended.await.unwrap_or_else(|_| Err(Error::crash("the gateway has panicked")))
+}
+
+fn listed_name(folder: Folder) -> ListedName {
+    Arc::new(move || {
+        let contents = folder.contents();
+        contents.members.address_of(&contents.own.holder.name).map(|address| address.host.clone())
+    })
 }
 
 /// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.

@@ -4,7 +4,7 @@ use std::{fs, net::TcpListener};
 
 use crate::{
     service::Service,
-    support::{Shell, free_port},
+    support::{Shell, free_port, http_with_headers},
 };
 
 trials![
@@ -12,6 +12,7 @@ trials![
     the_directory_of_one_of_three_members_is_refused_unharmed,
     the_exit_status_says_whether_to_start_again,
     a_member_opens_no_http_port_unless_it_is_asked_to,
+    a_rebound_name_gets_only_the_health_checks,
 ];
 
 async fn a_node_keeps_its_data_through_stops_and_kills() {
@@ -82,4 +83,30 @@ async fn a_member_opens_no_http_port_unless_it_is_asked_to() {
 
     assert!(!host.log().contains("listening on http"), "{}", host.log());
     host.stop().await;
+}
+
+async fn a_rebound_name_gets_only_the_health_checks() {
+    let (shell, port) = (Shell::new(), free_port());
+    shell.run(&format!("setup keys --service shop n1=m1.invalid:{port}")).await;
+
+    // A member reaches itself without its name.
+    let host = shell.start(&format!("run keys/n1 --listen 127.0.0.1:{port}"), "durable");
+    host.until_healthy().await;
+
+    for (name, is_refused) in
+        [("rebound.invalid", true), ("m1.invalid", false), ("m1", false), ("10.0.0.1", false)]
+    {
+        for (port, path, is_private) in [
+            (host.http, "/openapi.json", true),
+            (host.metrics, "/metrics", true),
+            (host.http, "/livez", false),
+            (host.metrics, "/livez", false),
+        ] {
+            let header = format!("host: {name}:{port}\r\n");
+            let response = http_with_headers(port, &format!("GET {path}"), &header, "").await;
+            let is_forbidden = response.is_err_and(|response| response.starts_with("HTTP/1.0 403 "));
+
+            assert_eq!(is_forbidden, is_refused && is_private, "{name}{path}");
+        }
+    }
 }

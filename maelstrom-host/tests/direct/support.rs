@@ -132,7 +132,17 @@ impl Drop for Host {
 
 /// Returns the body after status 200, and otherwise what has happened.
 pub(crate) async fn http(port: u16, request: &str, body: &str) -> Result<String, String> {
-    let request = format!("{request} HTTP/1.0\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    http_with_headers(port, request, "", body).await
+}
+
+/// Each header ends with its line break.
+pub(crate) async fn http_with_headers(
+    port: u16,
+    request: &str,
+    headers: &str,
+    body: &str,
+) -> Result<String, String> {
+    let request = format!("{request} HTTP/1.0\r\n{headers}content-length: {}\r\n\r\n{body}", body.len());
     let mut response = String::new();
 
     let exchange = async {

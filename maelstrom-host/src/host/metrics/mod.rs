@@ -20,10 +20,10 @@ use tracing::info;
 
 pub(super) use self::requests::RequestMetrics;
 use self::{disk::DiskMetrics, site::MetricsSite};
-use super::Verdicts;
+use super::HostConfig;
 use crate::{
     cli::listen_address::ListenAddress,
-    http_server::Server,
+    http_server::{OwnNames, Server},
     rules::{STATUS_POLL_INTERVAL, Trust, report::Report},
 };
 
@@ -64,14 +64,11 @@ pub(super) struct Metrics {
 }
 
 impl Metrics {
-    pub(super) fn serve(
-        address: &ListenAddress,
-        service: &str,
-        node: &str,
-        verdicts: Verdicts,
-    ) -> Result<Self> {
-        let metrics = Self::new(service, node);
-        let site = MetricsSite { registry: metrics.registry.clone(), verdicts };
+    pub(super) fn serve(address: &ListenAddress, service: &str, config: &HostConfig) -> Result<Self> {
+        let metrics = Self::new(service, &config.id);
+        let names = OwnNames { address: address.clone(), listed: config.listed_name.clone() };
+        let site =
+            MetricsSite { registry: metrics.registry.clone(), verdicts: config.verdicts.clone(), names };
         let server = Server::bind(address, MAX_CONNECTIONS)?;
 
         info!("the metrics are at http://{}/metrics", server.address);

@@ -5,12 +5,13 @@ use prometheus::{Registry, TEXT_FORMAT, TextEncoder};
 
 use crate::{
     host::Verdicts,
-    http_server::{Request, Response, Site, TEXT, answer_health_check, response},
+    http_server::{OwnNames, Request, Response, Site, TEXT, answer_health_check, response},
 };
 
 pub(super) struct MetricsSite {
     pub(super) registry: Registry,
     pub(super) verdicts: Verdicts,
+    pub(super) names: OwnNames,
 }
 
 impl Site for MetricsSite {
@@ -19,6 +20,10 @@ impl Site for MetricsSite {
             answer_health_check(&request, || self.verdicts.health(), || self.verdicts.readiness())
         {
             return answer;
+        }
+
+        if let Err(reason) = self.names.check(&request) {
+            return response(StatusCode::FORBIDDEN, TEXT, format!("{reason}\n"));
         }
 
         match (request.method(), request.uri().path()) {

@@ -412,12 +412,19 @@ async fn only_types_and_own_pages_pass(transport: Transport) {
         (200, "Sec-Fetch-Site:same-origin"),
         (403, "Sec-Fetch-Site:cross-site"),
         (403, "Origin:https://other.example"),
-        (403, "Origin:http://shop.example"),
+        (403, "Origin:http://shop"),
     ] {
-        let headers = ["-HHost:shop.example", "-H", header];
+        let headers = ["-HHost:shop", "-H", header];
         assert_eq!(status_of(gateway.port, "/openapi.json", &headers).await, status, "{header}");
     }
     assert_eq!(status_of(gateway.port, "/openapi.json", &["-HHost:"]).await, 400);
+
+    let metrics = gateway.metrics_port.map(|port| (port, "/metrics", 403));
+    for (port, path, status) in
+        [(gateway.port, "/openapi.json", 403), (gateway.port, "/livez", 200)].into_iter().chain(metrics)
+    {
+        assert_eq!(status_of(port, path, &["-HHost:rebound.example"]).await, status, "{path}");
+    }
 
     for (status, host, origin, site) in [
         (200, "shop.example", "", ""),

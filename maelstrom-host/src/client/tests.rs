@@ -210,3 +210,28 @@ fn a_silent_single_node_gets_a_request_again_only_if_it_does_not_know_the_key() 
         assert_eq!(next(&mut retries), Some(Purpose::FollowUp));
     }
 }
+
+#[test]
+fn a_field_has_to_be_known_to_the_leader_or_else_to_every_node() {
+    let request = serde_json::from_str(r#"{"type":"add","note":1}"#).unwrap();
+
+    // In a replicated service, the first host leads.
+    for (is_replicated, knows_field, passes) in [
+        (true, [true, false], true),
+        (true, [false, true], false),
+        (false, [true, true], true),
+        (false, [true, false], false),
+        (false, [false, true], false),
+    ] {
+        let mut attempts = Attempts::default();
+
+        for (host, knows_field) in ["a", "b"].into_iter().zip(knows_field) {
+            let name = if knows_field { "note" } else { "other" };
+            let fields = [("add".to_owned(), vec![name.to_owned()])].into();
+            let plain = status(host, is_replicated, is_replicated && host == "a");
+
+            attempts.note_status(Duration::ZERO, HostStatus { fields, ..plain });
+        }
+        assert_eq!(attempts.hosts.check_fields(&request).is_ok(), passes, "{is_replicated} {knows_field:?}");
+    }
+}

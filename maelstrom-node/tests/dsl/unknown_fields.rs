@@ -1,4 +1,4 @@
-//! `deny_unknown_fields`.
+//! `deny_unknown_fields`, and the same rule for requests over HTTP.
 
 use std::collections::BTreeMap;
 
@@ -103,8 +103,10 @@ fn each_handler_accepts_exactly_its_own_names() {
             let keyed =
                 json!({"type": "$once", "key": plain.to_string(), "generated": true, "request": plain});
             let expected = (!own.contains(&name)).then_some(ErrorCode::MalformedRequest);
+            let over_http =
+                json!({"type": "$once", "key": format!("{kind}/{name}"), "http": true, "request": plain});
 
-            for request in [plain, keyed] {
+            for request in [plain, keyed, over_http] {
                 assert_eq!(node.request(&request).err().map(|error| error.code()), expected, "{request}");
             }
         }
@@ -148,4 +150,30 @@ fn the_option_of_one_handler_leaves_the_others_alone() {
 
     node.request(json!({"type": "book", "cent": 5})).unwrap();
     node.request(json!({"type": "close", "cent": 5})).unwrap_err();
+}
+
+#[test]
+fn a_request_over_http_needs_no_option_and_its_refusal_leaves_the_key_unused() {
+    let mut node = start::<Ledger>();
+    let mut book = |field: &str, is_from_http: bool| {
+        let request = json!({"type": "book", field: 5});
+        let keyed = json!({"type": "$once", "key": "k", "request": request, "http": is_from_http});
+
+        node.request(keyed).err().map(|error| error.to_string())
+    };
+    let refusal = "malformed-request (12): `book`: unknown field `cent`, the nearest known one is `cents`";
+
+    assert_eq!(book("cent", true).as_deref(), Some(refusal));
+    assert_eq!(book("cents", true), None);
+
+    // With another digest, the key would belong to another request.
+    assert_eq!(book("cents", false), None);
+}
+
+#[test]
+fn a_typed_client_with_a_key_may_send_unknown_fields() {
+    let mut node = start::<Ledger>();
+    let keyed = json!({"type": "$once", "key": "k", "request": {"type": "book", "cent": 5}});
+
+    assert_eq!(node.request(keyed).unwrap()["type"], "book_ok");
 }

@@ -193,6 +193,30 @@ fn all_that_a_reply_contains_may_gain_fields() {
     assert_eq!(schemas["AllRequest"]["additionalProperties"], false);
 }
 
+#[derive(Default)]
+struct Easel;
+
+#[maelstrom::node]
+impl Easel {
+    #[rpc]
+    fn zoom(_factor: Option<u8>) {}
+
+    #[rpc]
+    fn draw(#[field(flatten)] _point: Point) {}
+
+    #[rpc]
+    fn label(#[field(flatten)] _labels: BTreeMap<String, bool>) {}
+}
+
+#[test]
+fn a_request_allows_other_fields_only_if_a_flattened_value_takes_them() {
+    let schemas = describe::<Easel>().openapi()["components"]["schemas"].take();
+    let others =
+        ["ZoomRequest", "DrawRequest", "LabelRequest"].map(|name| &schemas[name]["additionalProperties"]);
+
+    assert_eq!(others, [&json!(false), &json!(false), &json!({"type": "boolean"})]);
+}
+
 /// Declares an enum of eight variants, which all contain the same type.
 macro_rules! level {
     ($name:ident, $tag:literal, $inner:ty) => {

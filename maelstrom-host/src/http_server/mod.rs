@@ -29,8 +29,7 @@ use tokio::{
 pub(crate) use self::health::{
     HEALTH_PATHS, LIVENESS_PATH, Verdict, answer_health_check, response_to_health_check,
 };
-pub use self::names::ListedName;
-pub(crate) use self::names::OwnNames;
+pub(crate) use self::names::{ListedName, OwnNames};
 use self::socket::Socket;
 use crate::cli::listen_address::ListenAddress;
 

@@ -13,7 +13,7 @@ use crate::cli::listen_address::ListenAddress;
 const PRIVATE_ENDINGS: [&str; 5] = [".localhost", ".local", ".internal", ".home.arpa", ".svc"];
 
 /// Returns the name of a member's machine in the list of members, which can change while it runs.
-pub type ListedName = Arc<dyn Fn() -> Option<String> + Send + Sync>;
+pub(crate) type ListedName = Arc<dyn Fn() -> Option<String> + Send + Sync>;
 
 /// The names that the operator has given a server.
 pub(crate) struct OwnNames {

@@ -12,7 +12,7 @@ pub const PROBE: &str = "$probe";
 pub(crate) const SUCCESS_AGE: &str = "success_age_ms";
 
 /// The fields that each type may have over HTTP. A type without an entry may have any.
-pub type KnownFields = BTreeMap<String, Vec<String>>;
+pub(crate) type KnownFields = BTreeMap<String, Vec<String>>;
 
 #[derive(Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "these are the fields of a message")]

@@ -76,7 +76,7 @@ async fn the_exit_status_says_whether_to_start_again() {
 
 async fn a_member_opens_no_http_port_unless_it_is_asked_to() {
     let service = Service::new(1).await;
-    let host = service.shell.start_without_http("run n1", "durable");
+    let host = service.shell.start_without_http("run shop/n1", "durable");
 
     service.until_healthy().await;
     host.until_logged("add `--http 127.0.0.1:8080`").await;

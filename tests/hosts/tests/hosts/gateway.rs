@@ -33,6 +33,7 @@ trials![
     bodies_statuses_and_keys_are_those_of_run: both,
     an_error_keeps_its_numbers: both,
     an_unknown_field_is_refused_and_leaves_its_key_unused: both,
+    the_node_refuses_a_field_that_the_gateway_has_let_pass: both,
     only_the_log_has_the_text_of_a_crash: both,
     only_types_and_own_pages_pass: both,
     the_openapi_document_describes_the_service: both,
@@ -307,6 +308,25 @@ async fn an_unknown_field_is_refused_and_leaves_its_key_unused(transport: Transp
         let expected = "{\"type\":\"increment_slowly_ok\",\"total\":1}\n";
         assert_eq!(with_key(r#"{"millis":0}"#).await, (200, expected.to_owned()));
     }
+}
+
+/// That happens when a retry reaches a leader with an older program.
+async fn the_node_refuses_a_field_that_the_gateway_has_let_pass(transport: Transport) {
+    let network = Network::start(transport, "gateway-undeclared-fields");
+    let mut service = service_of(&network, "bare");
+
+    let script = format!(r#"'{}' | sed -u 's/"$fields"/"hidden"/'"#, service.node_program.display());
+    service.node_program = network.script(&script);
+    service.start("n1", "n1");
+
+    let gateway = Gateway::start(&service).await;
+    assert_eq!(gateway.field("/increment", r#"{"by":2}"#, "total").await, 1);
+
+    let (status, text) =
+        curl(gateway.port, "/increment", &["-d", r#"{"by":2}"#, "-HIdempotency-Key:k"]).await;
+    let refusal =
+        r#"{"type":"error","code":12,"text":"`increment`: unknown field `by`, there are no fields"}"#;
+    assert_eq!((status, text.trim_end()), (400, refusal));
 }
 
 async fn only_the_log_has_the_text_of_a_crash(transport: Transport) {

@@ -227,7 +227,7 @@ impl Site for Gateway {
             return response(StatusCode::OK, TEXT, format!("{USAGE}.\n"));
         }
 
-        let target = request.uri().clone();
+        let path = request.uri().path().to_owned();
         let answer = select! {
             outcome = self.call(request) => outcome.unwrap_or_else(|refusal| refusal),
             () = self.has_stopped.wait() => {
@@ -235,9 +235,9 @@ impl Site for Gateway {
             }
         };
 
-        let mut response = self.response_of(answer, target.path());
+        let mut response = self.response_of(answer, &path);
         if response.status() == StatusCode::METHOD_NOT_ALLOWED {
-            response.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed_methods(target.path())));
+            response.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed_methods(&path)));
         }
         response
     }

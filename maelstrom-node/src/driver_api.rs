@@ -163,9 +163,9 @@ pub mod tables {
 /// [`inner_options`](wrapper::inner_options).
 pub mod wrapper {
     pub use crate::engine::hosting::wrapper::{
-        ATOMIC, Chunks, Deployment, FIELDS, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES, REPLICATED,
-        REPLICATION_PREFIX, StoredData, TYPES, Versions, awaited_receivers, awaits_reply, call, chunks,
-        deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
+        ATOMIC, Chunks, Deployment, FIELDS, FROM_HANDLER, METRICS, Names, Nested, OPENAPI, Outer, PROBES,
+        REPLICATED, REPLICATION_PREFIX, StoredData, TYPES, Versions, awaited_receivers, awaits_reply, call,
+        chunks, deployment, halt, handled_types, inner_jumps, inner_options, inner_unix_time, is_reliable,
         mark_handler_error, nested_snapshot, nested_version, notify, outer, part_bytes, pass_on,
         pending_bytes, program_fields, program_versions, raw_batch, read_directory, refuse_client,
         refuse_marked, refuse_reliable, reply, stored, undelivered, unused_bytes, version_set_by,

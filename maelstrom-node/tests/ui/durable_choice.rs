@@ -9,7 +9,7 @@ struct Undecided {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(durable(total))]
+#[maelstrom::node(not_atomic, durable(total))]
 impl Undecided {
     #[rpc]
     fn ping() {}

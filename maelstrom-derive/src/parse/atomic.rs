@@ -14,7 +14,7 @@ pub(super) fn check_choice(
 ) {
     match (atomic, not_atomic, durable) {
         (Some(_), Some(word), _) => {
-            errors.add(word, "a node is either `atomic` or `not_atomic`: remove one of them")
+            errors.add(word, "a node is either `atomic` or `not_atomic`: remove one of them");
         }
         (None, None, Some(word)) => errors.add(
             word,

@@ -83,7 +83,7 @@ fn newer_place(id: u8) -> String {
 #[test]
 fn a_record_stays_as_it_is_until_its_value_changes() {
     let newer_user = |id: u8| {
-        let email = (id % 3 == 0).then_some("a@example.org");
+        let email = id.is_multiple_of(3).then_some("a@example.org");
         json!({"visits": 0, "roles": (0..id % 2 * 5).collect::<Vec<_>>(), "email": email})
     };
     let records: Vec<_> = (0..=IDS).map(|id| json!(["put", newer_place(id), newer_user(id)])).collect();

@@ -172,7 +172,7 @@ impl Case {
     fn new(seed: u64) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let pair = [Program::draw(&mut rng), Program::draw(&mut rng)];
-        let names = if seed % 4 == 0 { &THREE[..] } else { &THREE[..1] };
+        let names = if seed.is_multiple_of(4) { &THREE[..] } else { &THREE[..1] };
         println!("CASE={seed}: {} and {} on {names:?}", pair[0].name, pair[1].name);
 
         let rig = Rig::with_seed::<Base<Plain>>(&[], seed);

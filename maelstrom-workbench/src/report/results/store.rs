@@ -22,6 +22,8 @@ use super::{
 };
 #[cfg(all(unix, feature = "programs"))]
 use super::{Recorder, recorder::Files};
+#[cfg(all(unix, feature = "programs"))]
+use crate::base::terminal::write_to_terminal;
 use crate::{
     Value,
     base::{
@@ -33,10 +35,8 @@ use crate::{
         checker::Verdict,
         record::{Problem, ProblemKind, Run},
     },
-    report::html::{LogFiles, ReportData, RunInfo, history_figure},
+    report::html::{LogFiles, ReportData, ReportPage, RunInfo, history_figure},
 };
-#[cfg(all(unix, feature = "programs"))]
-use crate::{base::terminal::write_to_terminal, report::html::ReportPage};
 
 /// The folder of the first run, in that of a rerun which is shown instead.
 pub(crate) const FIRST_RUN: &str = "first-run";

@@ -205,6 +205,7 @@ impl ::maelstrom::Node for Locks {
             has_volatile: false,
             is_atomic: true,
             version: 2u32,
+            convert: ::core::option::Option::Some(Self::convert),
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

@@ -16,7 +16,7 @@ trait Switch {
 }
 const _: () = {
     #[cfg(any())]
-    use ::maelstrom::annotations::block::node::{durable, r#async};
+    use ::maelstrom::annotations::block::node::{not_atomic, durable, r#async};
     #[cfg(any())]
     use ::maelstrom::annotations::block::node::durable::rename;
     #[cfg(any())]

@@ -231,6 +231,11 @@ pub mod steps {
         ctx.runtime().store.holds_writes.get()
     }
 
+    /// Notes that a change is refused, because it would erase what only another program knows. A reliable message then stays with its sender.
+    pub fn note_refused_erasure<N: Node>(ctx: &Context<N>) {
+        ctx.runtime().store.has_refused_erasure.set(true);
+    }
+
     /// Notes that the running handler has had an effect.
     pub fn note_effect<N: Node>(ctx: &Context<N>) {
         ctx.runtime().note_effect();

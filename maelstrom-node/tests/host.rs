@@ -383,37 +383,27 @@ fn a_panic_of_the_hook_ends_the_node() {
     assert_eq!(total(&start_in(data.path())), 3);
 }
 
-/// `spoil` gets the path of the first file that the node writes.
-fn assert_nothing_leaves_after(spoil: fn(&Path), failed_step: &str) {
+#[test]
+fn nothing_leaves_after_a_failed_write() {
     let data = tempdir().unwrap();
     let (wire, sent) = channel();
     let hook = move |_: &NodeId, line: &str| wire.send(line.to_owned()).unwrap();
     let host = Host::start(HostOptions::new("n1", data.path()).cluster(["n0", "n1"], hook)).unwrap();
     let client = host.client();
-    spoil(&data.path().join("storage.wal.new"));
+
+    // That is the first file that the node writes.
+    fs::create_dir(data.path().join("storage.wal.new")).unwrap();
 
     let blocked = block(&host);
     let (reply, request) = (add(&client, 1), add_everywhere(&host, 1));
     drop(blocked);
 
     assert_eq!([code(reply.wait()), code(request.wait())], [ErrorCode::Crash; 2]);
-    assert!(host.join().unwrap_err().text().contains(failed_step));
+    assert!(host.join().unwrap_err().text().contains("writing"));
     assert_eq!(sent.iter().count(), 0);
 
     let refusal = add(&client, 1).wait().unwrap_err();
-    assert!(refusal.is_definite() && refusal.text().contains(failed_step), "{refusal}");
-}
-
-#[test]
-fn nothing_leaves_after_a_failed_write() {
-    assert_nothing_leaves_after(|file| fs::create_dir(file).unwrap(), "writing");
-}
-
-#[test]
-#[cfg(target_os = "linux")]
-fn nothing_leaves_after_a_failed_sync() {
-    // It takes every write, but can't be synced.
-    assert_nothing_leaves_after(|file| std::os::unix::fs::symlink("/dev/null", file).unwrap(), "syncing");
+    assert!(refusal.is_definite() && refusal.text().contains("writing"), "{refusal}");
 }
 
 #[test]

@@ -87,7 +87,10 @@ fn live<N: Node<Config = ()>>(disk: &mut Snapshot, kind: &str) -> Life {
 
     let reply: Value =
         serde_json::from_str(output.messages().last().expect("it replies").1).expect("it is JSON");
-    Life { id: reply["body"]["id"].as_u64(), log: output.logs.iter().map(|line| &*line.text).collect() }
+    let mut log: String = output.logs.iter().map(|line| &*line.text).collect();
+
+    log.extend(engine.outcome().and_then(|outcome| outcome.as_ref().err()).map(maelstrom::Error::text));
+    Life { id: reply["body"]["id"].as_u64(), log }
 }
 
 fn log_after<Old: Node<Config = ()>, New: Node<Config = ()>>(kind: &str) -> String {
@@ -125,14 +128,22 @@ fn a_part_can_be_extended_within_its_owner() {
 }
 
 #[test]
-fn the_data_of_a_moved_renamed_or_removed_part_is_named() {
+fn the_data_of_a_moved_or_renamed_part_refuses_the_start() {
     for log in [
         log_after::<Server<Ids>, Wrapper<Server<Ids>>>("draw"),
         log_after::<Server<Ids>, Wrapper<Ids>>("draw"),
-        log_after::<Server<Ids>, Ids>("draw"),
     ] {
-        assert!(log.starts_with("stored data has no owner") && log.contains("under `ids`"), "{log}");
+        assert!(
+            log.contains("this program abandons the stored data of the part `ids`, and begins the part"),
+            "{log}"
+        );
     }
+}
+
+#[test]
+fn the_data_of_a_removed_part_is_named() {
+    let log = log_after::<Server<Ids>, Ids>("draw");
+    assert!(log.starts_with("stored data has no owner") && log.contains("under `ids`"), "{log}");
 }
 
 #[test]

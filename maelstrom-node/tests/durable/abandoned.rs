@@ -3,12 +3,12 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom::{
-    Context, Durable, Gossip, Node, Part, Result,
+    Context, Durable, DurableMap, Gossip, Node, Part, Result,
     storage::{Snapshot, Storage},
 };
 use serde_json::json;
 
-use crate::support::{Machine, refusal};
+use crate::support::{Machine, disk, refusal};
 
 /// A node whose handler changes the first of its fields.
 macro_rules! program {
@@ -157,4 +157,100 @@ fn a_start_that_waits_is_refused_each_time() {
         disk = machine.disk;
     }
     assert_eq!(*Machine::started::<A>(&disk).node::<A>().a, [7].into());
+}
+
+/// Stores by hand, and only when it is asked to.
+#[derive(Default)]
+struct Voter;
+
+#[maelstrom::node]
+impl Voter {
+    #[rpc]
+    fn change(ctx: &Context<Self>) -> Result<()> {
+        ctx.storage().put("vote", "n2")
+    }
+}
+
+#[derive(Default)]
+struct Raft {
+    raft: Part<Voter>,
+}
+
+#[maelstrom::node(parts(raft: Voter))]
+impl Raft {}
+
+#[derive(Default)]
+struct Consensus {
+    consensus: Part<Voter>,
+}
+
+#[maelstrom::node(parts(consensus: Voter))]
+impl Consensus {}
+
+#[test]
+fn a_renamed_part_that_stores_by_hand_is_refused() {
+    assert!(Machine::started::<Raft>(&Snapshot::default()).disk.is_empty());
+    assert_eq!(
+        data_of::<Raft>().to_batch().to_string(),
+        r#"[["part","$durable/parts",["put","",{"raft":"part"}]],["part","raft",["put","vote","n2"]]]"#
+    );
+
+    let text = refusal::<Consensus>(&data_of::<Raft>());
+    assert!(text.contains("the stored data of the part `raft`, and begins the part `consensus`. "), "{text}");
+}
+
+#[test]
+fn data_without_a_list_of_parts_is_refused_only_for_a_new_gossiped_field() {
+    let log = disk(r#"[["part","a",["append",7]]]"#);
+
+    assert!(refusal::<SharedB>(&log).contains("the part `a`, and begins the part `b`"));
+    assert_eq!(changed::<A>(&log).part("a"), log.part("a"));
+}
+
+program!(WithPart { b: Set, left: Part<Archive> }, insert, durable(b), parts(left: Archive));
+
+#[derive(Default)]
+struct Archive {
+    files: Set,
+}
+
+#[maelstrom::node(not_atomic, durable(files))]
+impl Archive {
+    #[rpc]
+    fn ping() {}
+}
+
+#[test]
+fn what_an_earlier_start_has_left_does_not_stop_a_later_field() {
+    let without_part = changed::<B>(&data_of::<WithPart>());
+    assert_eq!(changed::<Both>(&without_part).part("left"), without_part.part("left"));
+}
+
+macro_rules! orders {
+    ($name:ident, $field:ident) => {
+        #[derive(Default)]
+        struct $name {
+            $field: DurableMap<u8, u8>,
+        }
+
+        #[maelstrom::node(atomic, durable($field))]
+        impl $name {
+            #[rpc]
+            fn change(&mut self) {
+                self.$field.insert(1, 1);
+            }
+        }
+    };
+}
+
+orders!(Orders, orders);
+orders!(Purchases, purchases);
+
+#[test]
+fn a_map_that_is_renamed_while_it_is_empty_is_refused_once_it_has_data() {
+    let empty = Machine::started::<Orders>(&Snapshot::default()).disk;
+    let renamed = Machine::started::<Purchases>(&empty).disk;
+
+    assert!(refusal::<Purchases>(&changed::<Orders>(&renamed)).contains("the field `orders`, and begins"));
+    assert!(refusal::<Orders>(&changed::<Purchases>(&renamed)).contains("the field `purchases`, and begins"));
 }

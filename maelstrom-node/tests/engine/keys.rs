@@ -352,6 +352,7 @@ fn the_stored_form_stays_as_it_is() {
 
     let records: Vec<String> = node.writes().records().iter().map(ToString::to_string).collect();
     let expected = [
+        r#"["part","$durable/parts",["put","",{"annex":"part"}]]"#,
         r#"["part","$once",["put","version",1]]"#,
         r#"["part","$once",["put","period",1]]"#,
         r#"["append",null]"#,

@@ -241,6 +241,7 @@ fn parts_have_storage_of_their_own_and_are_shut_down() {
     node.request(json!({"type": "desk.journal.append", "entry": "b"})).unwrap();
     node.storage().append("c").unwrap();
     let writes = [
+        r#"["part","$durable/parts",["put","",{"inner":"part","inner/asker":"part","inner/journal":"part","public":"part"}]]"#,
         r#"["part","public",["append","a"]]"#,
         r#"["part","public",["put","last","a"]]"#,
         r#"["part","inner/journal",["append","b"]]"#,

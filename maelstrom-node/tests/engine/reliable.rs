@@ -145,10 +145,12 @@ fn the_wire_and_the_storage_have_the_documented_formats() {
 
     let writes =
         |node: &mut TestNode<Notes>| serde_json::from_str::<Value>(&node.writes().to_string()).unwrap();
-    assert_eq!(writes(&mut receiver), json!([["part", "$reliable/from", ["put", "n1", [stream, 2]]]]));
+    let parts = json!(["part", "$durable/parts", ["put", "", {"inner": "part"}]]);
+    assert_eq!(writes(&mut receiver), json!([parts, ["part", "$reliable/from", ["put", "n1", [stream, 2]]]]));
     assert_eq!(
         writes(&mut sender),
         json!([
+            parts,
             ["part", "$reliable/to", ["put", "n2", stream]],
             ["part", "$reliable/to/n2", ["append", messages[0]]],
             ["part", "$reliable/to/n2", ["append", messages[1]]],

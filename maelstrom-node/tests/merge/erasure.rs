@@ -242,3 +242,40 @@ fn only_a_conversion_may_erase() {
     current.apply(&pair.new.writes());
     assert_eq!(start::<Converter>(&mut current), "error");
 }
+
+/// Counts a message, and then overwrites a parcel.
+#[derive(Default)]
+struct Receiver {
+    depot: Gossip<Depot<Parcel>>,
+}
+
+#[maelstrom::node(gossip(depot(durable)))]
+impl Receiver {
+    #[message(reliable)]
+    fn reset(&mut self, ctx: &maelstrom::Context<Self>) -> maelstrom::Result<()> {
+        ctx.storage().append("reset")?;
+        self.depot.edit().plain().entry(0).set(Parcel::default());
+        Ok(())
+    }
+}
+
+#[test]
+fn a_reliable_message_that_would_erase_is_neither_acknowledged_nor_half_stored() {
+    let mut pair = Pair::new();
+    pair.write_new(0, 0, json!({"owner": "ann"}));
+    let mut stored = Snapshot::default();
+    stored.apply(&pair.new.writes());
+
+    let mut engine = Engine::<Receiver>::new((), EngineOptions::new(0).stored(stored));
+    let mut output = Output::default();
+    let init = json!({"type": "init", "msg_id": 1, "node_id": "n2", "node_ids": NODES});
+    let batch = json!({"type": "$reliable", "stream": 1, "first": 0, "messages": [{"type": "reset"}]});
+
+    for (src, body) in [("c1", init), ("n1", batch)] {
+        engine.receive_str(ms(0), &json!({"src": src, "dest": "n2", "body": body}).to_string());
+        engine.take_output(&mut output);
+    }
+
+    assert!(matches!(engine.outcome(), Some(Err(_))));
+    assert_eq!((output.writes.to_string(), output.messages().count()), ("[]".to_owned(), 0));
+}

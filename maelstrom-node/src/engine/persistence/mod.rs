@@ -165,7 +165,8 @@ pub(super) fn send_batches(engine: &AnyEngine) {
 
 #[inline]
 pub(super) fn end_step(engine: &mut AnyEngine, watch: &Watch) {
-    if engine.persistence.has_fields || !watch.is_empty() {
+    if engine.persistence.has_fields || !watch.is_empty() || engine.runtime().store.has_refused_erasure.get()
+    {
         engine.save_or_stop(watch);
     }
     engine.runtime().settle_refusal();
@@ -217,7 +218,7 @@ pub(super) fn start(
     conversion: Conversion,
 ) -> BoxFuture<Result<Box<dyn AnyNode>>> {
     let (messages, runtime, whole) = (node.messages, Rc::clone(&shared.runtime), Rc::clone(&shared.whole));
-    let begun = FoundFields::read(&runtime).and_then(|found| {
+    let begun = FoundFields::read(&runtime, messages).and_then(|found| {
         conversion.run(&runtime.store)?;
         Ok((found, part::init(ctx, node)))
     });

@@ -1,11 +1,14 @@
 //! Decides whether a node has *taken* a reliable message, which is only then acknowledged.
 //!
-//! A message is taken once its handler has begun, whatever that returns, unless it was undone because only another program may make its
+//! A message is taken once its handler has begun, whatever that returns, unless only another program may make its
 //! change. A `#[fallback]`, and a node without the macro, decode for
 //! themselves. They leave a message by returning `not-supported` or `malformed-request`.
 
 use crate::{
-    base::{error::ErrorCode, wire::RawMessage},
+    base::{
+        error::{Error, ErrorCode},
+        wire::RawMessage,
+    },
     engine::any_engine::AnyEngine,
 };
 
@@ -23,7 +26,10 @@ impl AnyEngine {
 
         let is_taken = match self.runtime().links.last_failure.get() {
             None => true,
-            Some(_) if self.messages.is_atomic && self.runtime().store.has_refused_erasure.get() => false,
+            Some(_) if self.runtime().store.has_refused_erasure.get() => {
+                self.take_back_handler(message.kind());
+                false
+            }
             Some(_) if self.messages.handles(message.kind()) => {
                 self.runtime().keys.handler_runs.get() > earlier_runs
             }
@@ -33,6 +39,16 @@ impl AnyEngine {
 
         self.follow_handler();
         is_taken
+    }
+
+    /// Only a stop at the end of the step undoes a handler that is no transaction.
+    fn take_back_handler(&self, kind: &str) {
+        if !self.messages.is_atomic {
+            let text = format_args!(
+                "the reliable message `{kind}` needs a change that only another program may make"
+            );
+            self.runtime().transactions.fatal.set(Some(Error::crash(text)));
+        }
     }
 }
 

@@ -20,7 +20,7 @@ use std::{
 
 use maelstrom::{
     Context, NodeId, Part, Result,
-    driver_api::steps::{UnstartedGossip, is_converting, note_effect},
+    driver_api::steps::{UnstartedGossip, is_converting, note_effect, note_refused_erasure},
 };
 
 use self::options::Options;
@@ -283,6 +283,7 @@ impl<T, G: Deref<Target = Gossiper>> Whole<'_, T, G> {
         if let Some(member) = self.gossiper.memory.state.store.erased_member(delta)
             && !is_converting(self.ctx)
         {
+            note_refused_erasure(self.ctx);
             panic!(
                 "a change of the gossiped field `{}` would erase `{member}`, which this program does not know: run the program \
                  that has written it, or give the type that member",

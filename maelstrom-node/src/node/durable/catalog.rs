@@ -118,6 +118,10 @@ impl Catalog {
         self.found.iter().filter(|(name, shape)| !shape.has_data(Storage::new(store).part(&self.part), name))
     }
 
+    pub(super) fn is_moved(&self, name: &str) -> bool {
+        self.moved_values.contains(name) || self.moved_maps.contains(name)
+    }
+
     pub(super) fn moved(&mut self, shape: Shape) -> &mut Names {
         match shape {
             Shape::Value => &mut self.moved_values,

@@ -4,8 +4,8 @@
 //! because it would serve the field as empty. If the start leaves the data, it logs once that the data has no owner.
 //!
 //! A start *abandons* that data if it does not read it either. **It is refused if it also begins a field or a version,** because that is how
-//! a forgotten `rename` looks, or the program of another service. A rollback begins neither. The catalogs change only at the end of a start,
-//! so one that is refused is refused again.
+//! a forgotten `rename` looks, or the program of another service. A rollback begins neither. Nor does it begin a part, which counts
+//! against the data of another part. The catalogs change only at the end of a start, so a field is still new after a refusal.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     base::error::{Error, Result},
-    node::part::{FoundData, Location, Messages},
+    node::part::{FoundData, Messages, PartList},
     shared_state::{
         Runtime,
         observed::notice::{DataName, Notice, Ownership},
@@ -28,17 +28,19 @@ use crate::{
 pub(crate) struct FoundFields {
     catalogs: Vec<Catalog>,
     parts: FoundData,
+    part_list: PartList,
 }
 
 impl FoundFields {
     /// From now on, the storage crosses off what is read.
-    pub(crate) fn read(runtime: &Runtime) -> Result<Self> {
+    pub(crate) fn read(runtime: &Runtime, node: &Messages) -> Result<Self> {
         let store = &runtime.store;
         let parts = Storage::new(store).part(CATALOGS).keys();
         let catalogs: Vec<_> = parts.iter().map(|part| Catalog::read(store, part)).collect::<Result<_>>()?;
 
-        store.unread_fields.replace(catalogs.iter().flat_map(data_of_fields).collect());
-        Ok(Self { catalogs, parts: FoundData::watch(store) })
+        let fields = catalogs.iter().flat_map(|catalog| data_of_fields(catalog).chain(empty_maps(catalog)));
+        store.unread_fields.replace(fields.collect());
+        Ok(Self { catalogs, parts: FoundData::watch(store), part_list: PartList::read(store, node)? })
     }
 
     /// Updates the catalogs, once the node and all its parts have started.
@@ -52,44 +54,74 @@ impl FoundFields {
         let unread = runtime.store.unread_fields.take();
         let ownerless_parts = self.parts.ownerless(node, runtime);
         let fields = registry.field_names();
-        let gossiped = durable_gossip(node, &Location::of_node(node));
 
-        if let Some(abandoned) = first_abandoned(&unread, &ownerless_parts, registry, runtime) {
-            let new_field = fields.iter().chain(&gossiped).find(|name| !self.has(name));
-            let begun = new_field
-                .map(DataName::to_string)
-                .or(new_version.map(|version| format!("version {version}")));
-
-            if let Some(begun) = begun {
-                return Err(Error::crash(format_args!(
-                    "this program abandons the stored data of {abandoned}, and begins {begun}. {}",
-                    abandoned.remedy()
-                )));
-            }
-        }
+        let new_field = fields.iter().find(|name| !self.has(name)).map(DataName::to_string);
+        let begun = new_field.or(new_version.map(|version| format!("version {version}")));
+        self.refuse_abandoned(begun.as_deref(), &unread, &ownerless_parts, registry, runtime)?;
 
         if runtime.observed.has_notices {
             self.notify_of_owners(node, &unread, registry, runtime);
         }
 
-        // A gossiped field has no data until its first change, so only a catalog tells a rollback that it is not new. A sole field
-        // leaves nothing that a rollback could abandon, so its node starts without a write.
-        let listed = gossiped.iter().filter(|_| fields.len() + gossiped.len() > 1).chain(&fields);
-        let parts = listed.map(|name| &name.part).chain(self.catalogs.iter().map(|before| &before.part));
+        let present_parts = program_versions(node);
+        let parts = fields.iter().map(|name| &name.part).chain(self.catalogs.iter().map(|it| &it.part));
 
         for part in parts.collect::<BTreeSet<_>>() {
             let mut catalog = Catalog::read(&runtime.store, part)?;
 
-            mark_listed(registry, &mut catalog);
             if let Some(before) = self.catalog_of(part) {
                 mark_moved(registry, runtime, before, &mut catalog);
+
+                // Otherwise the two names of a forgotten `rename` would both be known, and could take turns during an upgrade.
+                let is_unread = |map: &FieldData| begun.is_some() && unread.contains(map);
+                empty_maps(before).filter(is_unread).for_each(|map| _ = catalog.names.remove(&map.name));
             }
-            mark_ownerless(registry, runtime, &mut catalog);
+
+            mark_listed(registry, &mut catalog);
+            mark_ownerless(registry, runtime, present_parts.contains_key(part), &mut catalog);
             catalog.write(&runtime.store)?;
         }
 
         self.parts.warn_of_ownerless(node, &ownerless_parts, runtime);
-        Ok(())
+        self.part_list.write(&runtime.store)
+    }
+
+    /// `begun` names a new durable field or version.
+    fn refuse_abandoned(
+        &self,
+        begun: Option<&str>,
+        unread: &[FieldData],
+        ownerless_parts: &BTreeSet<String>,
+        registry: &Registry,
+        runtime: &Runtime,
+    ) -> Result<()> {
+        let new_part = |must_gossip: bool| {
+            let mut empty = self.part_list.new_parts().filter(|(name, _)| !self.parts.has_data_within(name));
+            let (name, _) = empty.find(|(_, is_gossip)| *is_gossip || !must_gossip)?;
+
+            Some(DataName::new(name, None).to_string())
+        };
+        let new_gossip = new_part(true);
+
+        let is_abandoned = |FieldData { part, name, .. }: &&FieldData| {
+            registry.shape_of(part, name).is_none()
+                && FieldHome::new(name, false).records(runtime.storage().part(part)).has_data()
+        };
+        let was_in_use = |part: &&String| {
+            self.part_list.was_in_use(part, runtime.store.snapshot().part(part), new_gossip.is_some())
+        };
+        let field = unread.iter().find(is_abandoned).map(|it| DataName::new(&it.part, Some(&it.name)));
+        let part = ownerless_parts.iter().find(was_in_use).map(|part| DataName::new(part, None));
+
+        let begun = begun.map(str::to_owned).or(new_gossip);
+        let Some((abandoned, begun)) = field.zip(begun.clone()).or(part.zip(begun.or(new_part(false))))
+        else {
+            return Ok(());
+        };
+        Err(Error::crash(format_args!(
+            "this program abandons the stored data of {abandoned}, and begins {begun}. {}",
+            abandoned.remedy()
+        )))
     }
 
     fn catalog_of(&self, part: &str) -> Option<&Catalog> {
@@ -98,12 +130,9 @@ impl FoundFields {
 
     /// Whether an earlier start has had this field.
     fn has(&self, DataName { part, field }: &DataName) -> bool {
-        let catalog = self.catalog_of(part);
+        let Some((catalog, name)) = self.catalog_of(part).zip(field.as_ref()) else { return false };
 
-        match field {
-            Some(name) => catalog.is_some_and(|it| it.names.contains(name) || it.ownerless.contains(name)),
-            None => catalog.is_some() || self.parts.has_data_within(part),
-        }
+        catalog.names.contains(name) || catalog.ownerless.contains(name)
     }
 
     fn notify_of_owners(
@@ -151,34 +180,10 @@ fn data_of_fields(catalog: &Catalog) -> impl Iterator<Item = FieldData> {
     })
 }
 
-/// Returns the fields of a node and its parts that gossip and are always durable. Each is stored as a part.
-fn durable_gossip(node: &Messages, location: &Location) -> Vec<DataName> {
-    let mut fields = Vec::new();
-
-    for part in node.parts.iter().filter(|part| part.kind.is_node()) {
-        let inner = location.of_part(part);
-
-        fields.extend(part.is_durable_gossip.then(|| DataName::new(&inner.storage, None)));
-        fields.extend(durable_gossip(part.messages, &inner));
-    }
-    fields
-}
-
-fn first_abandoned(
-    unread: &[FieldData],
-    ownerless_parts: &BTreeSet<String>,
-    registry: &Registry,
-    runtime: &Runtime,
-) -> Option<DataName> {
-    let is_abandoned = |FieldData { part, name, .. }: &&FieldData| {
-        registry.shape_of(part, name).is_none()
-            && FieldHome::new(name, false).records(runtime.storage().part(part)).has_data()
-    };
-    let field = unread.iter().find(is_abandoned).map(|field| DataName::new(&field.part, Some(&field.name)));
-
-    // The data of a gossiped field is a log.
-    let has_log = |part: &&String| !runtime.store.snapshot().part(part).log().is_empty();
-    field.or_else(|| ownerless_parts.iter().find(has_log).map(|part| DataName::new(part, None)))
+/// A value always has data, unless it is moved.
+fn empty_maps(catalog: &Catalog) -> impl Iterator<Item = FieldData> {
+    let names = catalog.names.iter().filter(|name| catalog.is_stored_empty(name) && !catalog.is_moved(name));
+    names.map(|name| FieldData { part: catalog.part.clone(), name: name.clone(), is_map: true })
 }
 
 fn mark_listed(registry: &Registry, catalog: &mut Catalog) {
@@ -203,20 +208,28 @@ fn mark_moved(registry: &Registry, runtime: &Runtime, before: &Catalog, catalog:
     }
 }
 
-fn mark_ownerless(registry: &Registry, runtime: &Runtime, catalog: &mut Catalog) {
+fn mark_ownerless(registry: &Registry, runtime: &Runtime, has_part: bool, catalog: &mut Catalog) {
     // A node without durable fields may use all these names through `ctx.storage()`.
-    let Some(node) = registry.node_of(&catalog.part) else { return };
+    let node = registry.node_of(&catalog.part);
+    if has_part && node.is_none() {
+        return;
+    }
 
     for name in catalog.names.clone() {
-        if catalog.has_found(&name) && registry.shape_of(&catalog.part, &name).is_none() {
+        if !catalog.has_found(&name) || registry.shape_of(&catalog.part, &name).is_some() {
+            continue;
+        }
+
+        // A part that is gone is logged as a whole.
+        if let Some(node) = node {
             runtime.log(format_args!(
                 "stored data has no owner: `{node}` no longer has the durable field `{name}`. If you have renamed it, write \
                  `durable(new_name(rename = {name:?}))`. The data is kept"
             ));
-
-            // Any other node may do so too, so this is said once.
-            catalog.names.remove(&name);
-            catalog.ownerless.insert(name);
         }
+
+        // Any other node may do so too, so this is said once.
+        catalog.names.remove(&name);
+        catalog.ownerless.insert(name);
     }
 }

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use super::{
-    catalog::{CATALOGS, Catalog, OWNERLESS, Shape},
+    catalog::{CATALOGS, Catalog, OWNERLESS},
     timers::read_running_time,
     version::{Versions, has_data, stored_versions, write_versions},
 };
@@ -36,12 +36,10 @@ pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
     let mut fields = Vec::new();
 
     for part in Storage::new(&store).part(CATALOGS).keys() {
-        let Ok(mut catalog) = Catalog::read(&store, &part) else { continue };
+        let Ok(catalog) = Catalog::read(&store, &part) else { continue };
 
         for name in &catalog.names | &catalog.ownerless {
-            let is_moved =
-                [Shape::Value, Shape::Map].iter().any(|shape| catalog.moved(*shape).contains(&name));
-            let is_former = is_moved || !catalog.names.contains(&name);
+            let is_former = catalog.is_moved(&name) || !catalog.names.contains(&name);
 
             fields.push(StoredField { part: part.clone(), name, is_former });
         }

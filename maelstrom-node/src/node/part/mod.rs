@@ -4,6 +4,7 @@ mod atomic;
 mod handlers;
 mod kept;
 mod layout;
+mod listed;
 mod messages;
 mod overrides;
 mod owner;
@@ -35,6 +36,7 @@ pub use self::{
 pub(crate) use self::{
     kept::KeptParts,
     layout::Location,
+    listed::PartList,
     owner::{Member, parts, receive, shutdown, status, timers},
     ownerless::FoundData,
     start::{Started, init},

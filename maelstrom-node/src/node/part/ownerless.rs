@@ -45,8 +45,8 @@ impl FoundData {
         for name in unclaimed {
             runtime.log(format_args!(
                 "stored data has no owner: `{}` has no part that stores under `{name}`. Give the field its former name (a \
-                 gossiped field has the option `rename`), wrap its former owner with `extends(…)`, or move or remove \
-                 `ctx.storage().part({name:?})` in `#[init]`",
+                 gossiped field has the option `rename`), wrap its former owner with `extends(…)`, or read or remove \
+                 `ctx.storage().part({name:?})` in `#[loaded]`",
                 messages.name
             ));
         }

@@ -8,7 +8,7 @@ struct Store {
     values: DurableMap<i64, i64>,
 }
 
-#[maelstrom::node(not_atomic, durable(values))]
+#[maelstrom::node(atomic, durable(values))]
 impl Store {
     #[rpc(reply(value))]
     fn read(&self, key: i64) -> Result<i64> {

@@ -9,7 +9,7 @@ struct Undecided {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(not_atomic, durable(total))]
+#[maelstrom::node(durable(total))]
 impl Undecided {
     #[rpc]
     fn ping() {}

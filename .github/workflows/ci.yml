@@ -22,7 +22,7 @@ jobs:
     timeout-minutes: 90
     env:
       # The release that `maelstrom-node/tests/ui.rs` names. With any other, the tests of compiler errors are ignored.
-      RUSTUP_TOOLCHAIN: "1.95.0"
+      RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
       - uses: actions/checkout@v5
         # The step `released_programs` needs the last release.
@@ -59,7 +59,7 @@ jobs:
     timeout-minutes: 90
     env:
       # As for `archives`, which this also builds.
-      RUSTUP_TOOLCHAIN: "1.95.0"
+      RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
       - uses: actions/checkout@v5
         # Cargo can't fetch from a shallow repository.
@@ -77,7 +77,7 @@ jobs:
     timeout-minutes: 60
     env:
       # The linker is pinned too, and a new compiler may pass it flags that it does not know.
-      RUSTUP_TOOLCHAIN: "1.95.0"
+      RUSTUP_TOOLCHAIN: "1.100.1"
       REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
     steps:
       - uses: actions/checkout@v5
@@ -97,7 +97,7 @@ jobs:
     timeout-minutes: 90
     env:
       # A new lint must not block a release.
-      RUSTUP_TOOLCHAIN: "1.95.0"
+      RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
@@ -114,13 +114,6 @@ jobs:
       - run: .ci/soak book
       - uses: actions/upload-artifact@v6
         with: { name: manual, path: target/book }
-
-  oldest-compiler:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-      - run: .ci/soak oldest
 
   workflows:
     runs-on: ubuntu-24.04

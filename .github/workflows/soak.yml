@@ -34,7 +34,7 @@ jobs:
   # The guest is built from the packages of its host, which has to be Debian.
   guest:
     runs-on: ubuntu-24.04
-    container: { image: "rust:1.95-bookworm", options: --privileged }
+    container: { image: "rust:1.100-bookworm", options: --privileged }
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5

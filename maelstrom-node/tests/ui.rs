@@ -4,7 +4,7 @@
 //! wrong token, say what is expected, and cause no others.
 
 // The compiler's wording changes with its releases. `.github/workflows/ci.yml` pins the same one.
-#[rustversion::attr(not(stable(1.95)), ignore = "the expected output is that of Rust 1.95")]
+#[rustversion::attr(not(stable(1.100)), ignore = "the expected output is that of Rust 1.100")]
 #[test]
 fn errors_are_reported() {
     // With a `pass` among them, `trybuild` would compile them one by one.

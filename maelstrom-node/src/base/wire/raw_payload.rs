@@ -30,7 +30,7 @@ const RUNTIME_PREFIX: char = '$';
 #[derive(Clone, Default)]
 pub struct RawPayload<'m> {
     pub(super) kind: Option<Cow<'m, str>>,
-    pub(super) fields: SmallVec<[(Cow<'m, str>, &'m RawValue); 8]>,
+    pub(super) fields: SmallVec<(Cow<'m, str>, &'m RawValue), 8>,
 }
 
 impl<'m> RawPayload<'m> {

@@ -14,7 +14,7 @@ use crate::{
     node::description::declared::{Field, Presence},
 };
 
-type Names = SmallVec<[&'static str; 16]>;
+type Names = SmallVec<&'static str, 16>;
 
 /// What the handlers of one message type declare.
 #[derive(Default)]

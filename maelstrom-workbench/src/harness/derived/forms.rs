@@ -95,7 +95,6 @@ fn has_only_letters(text: &str) -> bool {
 
 /// A node may store a client's text in lower case.
 fn hash_without_case(text: &str) -> u64 {
-    let lower: smallvec::SmallVec<[u8; 32]> =
-        text.bytes().map(|letter| letter.to_ascii_lowercase()).collect();
+    let lower: smallvec::SmallVec<u8, 32> = text.bytes().map(|letter| letter.to_ascii_lowercase()).collect();
     hash(&lower)
 }

@@ -40,7 +40,7 @@ impl Words {
     /// Splits a name in any case. A plural counts as its singular.
     pub(super) fn of(name: &str) -> Self {
         let mut words = Self::default();
-        let mut word = smallvec::SmallVec::<[u8; 24]>::new();
+        let mut word = smallvec::SmallVec::<u8, 24>::new();
         let mut follows_lowercase = false;
 
         for letter in name.bytes() {

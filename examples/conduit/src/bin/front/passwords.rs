@@ -1,9 +1,6 @@
 //! Hashes of passwords, with Argon2id.
 
-use argon2::{
-    Argon2, PasswordHash, PasswordHasher, PasswordVerifier,
-    password_hash::{self, SaltString, rand_core::OsRng},
-};
+use argon2::{Argon2, PasswordHash, PasswordHasher, PasswordVerifier, password_hash};
 use conduit::api::Refusal;
 use maelstrom::Error;
 use tokio::{sync::Semaphore, task::spawn_blocking};
@@ -18,9 +15,7 @@ pub(crate) async fn hash(password: String) -> Result<String, Failure> {
         return Err(Failure::Refused(Refusal::Blank { field: "password".into() }));
     }
 
-    let salt = SaltString::generate(OsRng);
-    on_other_thread(move || Ok(Argon2::default().hash_password(password.as_bytes(), &salt)?.to_string()))
-        .await
+    on_other_thread(move || Ok(Argon2::default().hash_password(password.as_bytes())?.to_string())).await
 }
 
 pub(crate) async fn verify(password: String, hash: String) -> Result<(), Failure> {
@@ -40,7 +35,7 @@ async fn on_other_thread<T: Send + 'static>(
     });
 
     task.await.map_err(Error::crash)?.map_err(|error| match error {
-        password_hash::Error::Password => Failure::Refused(Refusal::Unauthorized),
+        password_hash::Error::PasswordInvalid => Failure::Refused(Refusal::Unauthorized),
         other => Error::crash(other).into(),
     })
 }

@@ -105,7 +105,7 @@ struct Ready {
 
 /// Waits for input, an injected event or the deadline.
 fn wait(stdin: Option<&Stdin>, wake: &WakePipe, timeout: Option<Duration>) -> Result<Ready> {
-    let mut fds: SmallVec<[PollFd<'_>; 2]> = SmallVec::new();
+    let mut fds: SmallVec<PollFd<'_>, 2> = SmallVec::new();
     fds.push(PollFd::new(&wake.reader, PollFlags::IN));
     fds.extend(stdin.map(|stdin| PollFd::new(stdin, PollFlags::IN)));
     let is_ready = |fd: Option<&PollFd<'_>>| fd.is_some_and(|fd| !fd.revents().is_empty());

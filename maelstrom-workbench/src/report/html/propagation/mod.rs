@@ -119,7 +119,7 @@ pub(super) struct Tracker {
     /// Whether a path carries something else than values.
     refuted: Vec<bool>,
     /// How each participant got each value: the first message at each path, in order. Usually there is one, and a read.
-    arrivals: Vec<SmallVec<[Arrival; 2]>>,
+    arrivals: Vec<SmallVec<Arrival, 2>>,
     /// The position of the lost value.
     lost: Option<usize>,
     /// The messages that seem to have it.

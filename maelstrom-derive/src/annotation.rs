@@ -324,7 +324,7 @@ impl Options {
 
     pub(crate) fn unknown(&self, word: &Ident) -> syn::Error {
         let similar = names::similar(&word.to_string(), self.names);
-        let guess = similar.map(|name| format!(" Did you mean `{name}`?")).unwrap_or_default();
+        let guess = similar.map_or_default(|name| format!(" Did you mean `{name}`?"));
         syn::Error::new(word.span(), format!("unknown option `{word}`.{guess} Options: {}", self.syntax))
     }
 }

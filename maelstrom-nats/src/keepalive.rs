@@ -63,7 +63,7 @@ impl Keepalive {
 
     /// Returns whether this interval is one of grace.
     fn use_grace(&self) -> bool {
-        self.grace.fetch_update(Relaxed, Relaxed, |intervals| intervals.checked_sub(1)).is_ok()
+        self.grace.try_update(Relaxed, Relaxed, |intervals| intervals.checked_sub(1)).is_ok()
     }
 
     pub(crate) async fn reconnect(&self) {

@@ -29,7 +29,7 @@ pub(crate) struct Subjects {
 impl Subjects {
     pub(crate) fn of(service: Option<&str>) -> Result<Self> {
         let name = service_name(service)?.to_owned();
-        let prefix = service.map(|name| format!("service.{name}.")).unwrap_or_default();
+        let prefix = service.map_or_default(|name| format!("service.{name}."));
 
         Ok(Self { name, prefix })
     }

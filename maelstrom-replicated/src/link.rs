@@ -82,7 +82,7 @@ impl Link {
         let id = stored_id.unwrap_or_else(|| random_id(&node));
         // The step is random, or an old copy of the disk would repeat its tickets.
         let starts = storage.get("starts")?.unwrap_or(0) + node.rng().random_range(1..1 << 28);
-        let cluster = storage.get::<Cluster>("cluster")?.map(OnceCell::from).unwrap_or_default();
+        let cluster = storage.get::<Cluster>("cluster")?.map_or_default(OnceCell::from);
 
         if cluster.get().is_some() && wrapper::deployment(&node).is_some_and(|deployment| deployment.is_copy)
         {

@@ -92,7 +92,7 @@ fn program() -> PathBuf {
     argument.map_or_else(
         || {
             let own = env::current_exe().unwrap_or_default();
-            own.ancestors().nth(2).map(|directory| directory.join("1-echo")).unwrap_or_default()
+            own.ancestors().nth(2).map_or_default(|directory| directory.join("1-echo"))
         },
         PathBuf::from,
     )

@@ -615,7 +615,7 @@ fn longest_silence_and_pause(outcome: &Outcome) -> (Duration, Duration) {
     let longest = replies.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
     let steps: Vec<Duration> =
         outcome.run.schedule.steps.iter().filter(|step| step.is_fault()).map(|step| step.time).collect();
-    let pause = steps.chunks_exact(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
+    let pause = steps.as_chunks::<2>().0.iter().map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
     (longest, pause)
 }
 

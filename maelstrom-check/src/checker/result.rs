@@ -127,7 +127,7 @@ impl CheckResult {
     /// Creates the result of a checker that can't judge the history: its verdict is unknown.
     pub fn failed(error: impl Into<CheckError>) -> Self {
         let CheckError { text, operation, fails_assertion } = error.into();
-        let evidence = operation.map(|index| Evidence::of([index])).unwrap_or_default();
+        let evidence = operation.map_or_default(|index| Evidence::of([index]));
         Self { fails_assertion, ..Self::new(Verdict::Unknown, [("error", text.as_str().into())]) }
             .explain(Some(text))
             .caused_by(Some(Cause::CheckerFailed))
@@ -292,7 +292,7 @@ impl CheckError {
     #[cfg(feature = "edn")]
     pub(crate) fn as_assumption(&self, history: &crate::history::History) -> String {
         let position = self.operation.and_then(|index| history.position(index));
-        let place = position.map(|it| history.at_place(&history.entry(it))).unwrap_or_default();
+        let place = position.map_or_default(|it| history.at_place(&history.entry(it)));
 
         format!(
             "an operation whose result is not understood has an unknown outcome, like the one{place}: {}",

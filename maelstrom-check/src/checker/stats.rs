@@ -43,7 +43,7 @@ pub fn check_stats(history: &History, options: &Options) -> CheckResult {
     let by_f = by_f.iter().map(|(f, counts)| (*f, Value::object(fields(*counts))));
     CheckResult::new(verdict, fields(all).into_iter().chain([("by-f", Value::object(by_f))]))
         .explain((!failing.is_empty()).then(|| format::list(&explanations, "and")))
-        .prove(example.map(|example| Evidence::example(example.index)).unwrap_or_default())
+        .prove(example.map_or_default(|example| Evidence::example(example.index)))
 }
 
 /// The number of operations of each [`Kind`].

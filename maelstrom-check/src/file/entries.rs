@@ -134,7 +134,7 @@ impl Entries {
             Some(Value::String(_)) => {}
             // Composed nemeses have vectors for names.
             f if is_nemesis => {
-                fields.insert("f".to_owned(), f.map(format::value).unwrap_or_default().into());
+                fields.insert("f".to_owned(), f.map_or_default(format::value).into());
             }
             None | Some(Value::Null) if fields.get("value").is_some_and(is_transaction) => {
                 fields.insert("f".to_owned(), "txn".into());

@@ -128,7 +128,7 @@ fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
     result
         .explain(Some(format::list(&missing, "and")))
         .caused_by(cause)
-        .prove(example.map(Evidence::example).unwrap_or_default())
+        .prove(example.map_or_default(Evidence::example))
 }
 
 /// Returns why Maelstrom's `stats` has another verdict than the gaps.

@@ -153,7 +153,7 @@ fn unfinished(workload: &Workload, history: &History, tally: &Tally) -> Option<G
     let (first, missing) = needed.or_else(|| Some((open.first()?, None)))?;
 
     let others = format::others(open.len() - 1, "client", "never finished either");
-    let reason = missing.as_ref().map(|missing| format!(", and {missing}")).unwrap_or_default();
+    let reason = missing.as_ref().map_or_default(|missing| format!(", and {missing}"));
     let text = format!(
         "{} never finished its `{}`{}{reason}{others}",
         history.describe_process(first.process),

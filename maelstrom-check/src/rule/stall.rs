@@ -49,8 +49,8 @@ pub fn stall(history: &History, options: &Options) -> Option<Warning> {
 
     let (Group { node, f }, timeouts) =
         groups.into_iter().find(|(_, timeouts)| timeouts.is_stall(options))?;
-    let of_function = f.map(|f| format!(" `{f}`")).unwrap_or_default();
-    let at_node = node.map(|node| format!(" at {node}")).unwrap_or_default();
+    let of_function = f.map_or_default(|f| format!(" `{f}`"));
+    let at_node = node.map_or_default(|node| format!(" at {node}"));
 
     let text = format!(
         "the last {}{of_function} operations{at_node} all timed out, though the history has no faults: look for a deadlock, \

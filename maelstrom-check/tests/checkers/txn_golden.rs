@@ -38,7 +38,7 @@ fn case(mut case: golden::Case) -> Case {
     let models = options.get("consistency-models").unwrap().as_list().unwrap();
     let models: Vec<_> = models.iter().map(|model| model.as_str().unwrap()).collect();
     let mut expected = vec![(models.join(" , "), object(case.field("expected")))];
-    for (models, result) in case.get("expected-by-model").map(object).unwrap_or_default() {
+    for (models, result) in case.get("expected-by-model").map_or_default(object) {
         expected.push((models.replace(',', " , "), object(result)));
     }
     Case { name: case.text("name"), workload: case.text("workload"), history: case.history(), expected }
@@ -121,7 +121,7 @@ fn without_compat_every_difference_is_known() {
 /// Returns the reasons of all edges of all cycles.
 fn reasons(check_result: &CheckResult) -> Vec<String> {
     let mut reasons = Vec::new();
-    let cycles = check_result.result().get("cycles").cloned().map(object).unwrap_or_default();
+    let cycles = check_result.result().get("cycles").cloned().map_or_default(object);
     for cycle in cycles.values().flat_map(|cycles| cycles.as_list().unwrap()) {
         for step in cycle.get("steps").and_then(Value::as_list).unwrap_or_default() {
             reasons.push(step.get("why").and_then(Value::as_str).unwrap().to_owned());

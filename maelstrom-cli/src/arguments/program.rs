@@ -36,7 +36,7 @@ pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
             let by_path = is_command.then(|| "name it by its path, as `PATH` is not searched".to_owned());
             let hint =
                 [by_path, hint].into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
-            format!("there is no such program{}", hint.map(|hint| format!(": {hint}")).unwrap_or_default())
+            format!("there is no such program{}", hint.map_or_default(|hint| format!(": {hint}")))
         }
         _ => error.to_string(),
     });

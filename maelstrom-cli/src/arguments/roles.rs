@@ -75,7 +75,7 @@ impl Roles {
     /// Returns the layout, whether or not the programs exist.
     pub(crate) fn layout(&self) -> Layout {
         let programs = self.programs_with(|command| Ok(command.at(command.path.clone())));
-        programs.map(|programs| programs.layout()).unwrap_or_default()
+        programs.map_or_default(|programs| programs.layout())
     }
 
     /// Returns the nodes of `--only-nodes`, in their order in the cluster.

@@ -86,7 +86,7 @@ fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
         "failed at first, but not with more time to recover"
     };
     let failed = results.undecided.iter().chain(&results.failure).count() as u64;
-    let cause = results.commonest_cause().map(|cause| format!(" ({cause})")).unwrap_or_default();
+    let cause = results.commonest_cause().map_or_default(|cause| format!(" ({cause})"));
     let reservations = [
         (late, lateness),
         (unavailable, "had to be repeated without latency to be available"),

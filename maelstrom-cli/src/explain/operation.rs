@@ -180,7 +180,7 @@ fn line(message: MessageRow<'_>) -> String {
 }
 
 fn outcome(delivery: Delivery, time_us: Option<i64>) -> String {
-    let time = time_us.map(ms_of_us).unwrap_or_default();
+    let time = time_us.map_or_default(ms_of_us);
     match delivery {
         Delivery::Received => format!("received at {time}"),
         Delivery::Lost => "lost".to_owned(),

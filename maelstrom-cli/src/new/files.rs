@@ -181,7 +181,7 @@ fn dev_dependencies(template: Template, origin: &Origin, libraries: Libraries) -
 [dev-dependencies]
 maelstrom-workbench = {{ {workbench}, default-features = false, features = [{feature}] }}
 "#,
-            feature = feature_of(template).map(toml_string).unwrap_or_default(),
+            feature = feature_of(template).map_or_default(toml_string),
         ),
         Libraries::OfProgram => format!(
             r#"# These have the features of `cargo workbench`, so that its build is reused.

@@ -50,7 +50,7 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
         data(header, &find("history.jsonl")?, &find("journal.jsonl")?, is_running)
     });
 
-    let logs = find("node-logs").map(|logs| LogFiles::read(&logs, &folder.join(REPORT))).unwrap_or_default();
+    let logs = find("node-logs").map_or_default(|logs| LogFiles::read(&logs, &folder.join(REPORT)));
 
     match data {
         Ok(data) => Ok(Response::text(HTML, logs.page_with(data).html())),

@@ -130,8 +130,7 @@ pub(super) fn execute_with(
     // A run of processes has its own.
     let interrupt = test.simulate.then(interrupt_of_simulation).transpose()?;
 
-    let mut transcriber =
-        found.as_ref().map(|found| Transcriber::comparing(&found.transcript)).unwrap_or_default();
+    let mut transcriber = found.as_ref().map_or_default(|found| Transcriber::comparing(&found.transcript));
     let Hosted { record, journal, cut_journal } = host(plan, &store, interrupt.as_ref(), &mut transcriber)
         .inspect_err(|error| {
             // The directory shows the error as well, if it can be written.

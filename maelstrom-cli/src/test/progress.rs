@@ -50,7 +50,7 @@ impl Progress {
 
     pub(crate) fn line(&self, messages_per_s: u64) -> String {
         let elapsed = if self.is_real {
-            self.first.map(|(began, time)| time + began.elapsed()).unwrap_or_default()
+            self.first.map_or_default(|(began, time)| time + began.elapsed())
         } else {
             Duration::from_nanos(self.time)
         };

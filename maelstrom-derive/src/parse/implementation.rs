@@ -120,9 +120,8 @@ impl MethodParser<'_> {
         }
 
         let is_valid = errors.len() == errors_before;
-        let name = |parameter: &Parameter<'_>| {
-            parameter.name(&mut Errors::default()).map(field_name).unwrap_or_default()
-        };
+        let name =
+            |parameter: &Parameter<'_>| parameter.name(&mut Errors::default()).map_or_default(field_name);
         let names = parameters.iter().map(name).collect();
         let parameters = parameters.iter().map(|parameter| parameter.ty.clone()).collect();
         Implemented {

@@ -154,7 +154,7 @@ mod tests {
             }
             assert!(buffer.capacity() <= capacity);
         }
-        assert!(received == frames);
+        assert_eq!(received, frames);
         Ok(())
     }
 }

@@ -62,7 +62,7 @@ fn check_host<B>(request: &hyper::Request<B>) -> Result<(), Answer> {
 
 fn check_source(request: &Request) -> Result<(), Answer> {
     let [host, origin, site] = ["host", "origin", "sec-fetch-site"].map(|name| {
-        request.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes())).unwrap_or_default()
+        request.headers().get(name).map_or_default(|value| String::from_utf8_lossy(value.as_bytes()))
     });
     let source = Source { host: &host, origin: &origin, site: &site };
 

@@ -230,7 +230,7 @@ impl Node {
 
     pub(super) fn failing_timers(&self) -> Vec<FailingTimers> {
         let file = self.life.as_ref().and_then(|life| life.activity.as_ref());
-        file.map(|file| file.failing_timers.clone()).unwrap_or_default()
+        file.map_or_default(|file| file.failing_timers.clone())
     }
 
     pub(super) fn storage_state(&self) -> Option<StorageState> {

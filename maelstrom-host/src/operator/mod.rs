@@ -44,7 +44,7 @@ const REPLY_TIME: Duration = Duration::from_secs(12);
 /// How long a command waits for hosts that are starting, or for an election.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 /// No slowdown lengthens a wait beyond this.
-const MAX_WAIT: Duration = Duration::from_secs(1_800);
+const MAX_WAIT: Duration = Duration::from_mins(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) struct Operator<T> {

@@ -18,7 +18,7 @@ use crate::direct::{
     folder::{read_text, wrong},
 };
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 /// An authority is replaced when its key has leaked, and never because of its age.
 pub(super) const LIFETIME: Duration = DAY.saturating_mul(100 * 365);
 

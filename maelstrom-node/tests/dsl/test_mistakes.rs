@@ -59,7 +59,7 @@ fn panic_of<T>(mistake: impl FnOnce() -> T) -> String {
         let previous = panic::take_hook();
 
         panic::set_hook(Box::new(move |info| {
-            LAST_PLACE.set(info.location().map(place).unwrap_or_default());
+            LAST_PLACE.set(info.location().map_or_default(place));
             previous(info);
         }));
     });

@@ -37,7 +37,7 @@ fn compare<T: Merge + Serialize, O>(
                     sites[here].clock = Duration::from_micros(rng.random_range(0..20));
                     let operation = operate(&mut sites[here], &known(&history, &seen[here]), rng);
                     seen[here].insert(history.len());
-                    history.push((operation, sites[here].deltas.drain(..).collect()));
+                    history.push((operation, std::mem::take(&mut sites[here].deltas)));
                 }
                 9..16 if !history.is_empty() => {
                     let number = rng.random_range(0..history.len());

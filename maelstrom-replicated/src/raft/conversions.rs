@@ -96,7 +96,7 @@ impl ConvertFrom<&Header> for SnapshotMetaOf<Types> {
 
         Self {
             last_log_id: header.applied.map(Convert::convert),
-            last_membership: header.members_since.map(members).unwrap_or_default(),
+            last_membership: header.members_since.map_or_default(members),
         }
     }
 }

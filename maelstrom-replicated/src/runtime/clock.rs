@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The instant at which a node starts. It leaves room to subtract from it.
-const START: Duration = Duration::from_secs(86_400);
+const START: Duration = Duration::from_hours(24);
 /// How much one step can multiply the slowdown. The process may only have been suspended during that step.
 const MAX_RISE_BY_STEP: u32 = 8;
 

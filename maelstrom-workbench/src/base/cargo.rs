@@ -23,8 +23,7 @@ pub struct Workspace {
     pub root: PathBuf,
     /// The directory of its programs.
     pub target_directory: PathBuf,
-    /// Cargo has it since 1.91.
-    build_directory: Option<PathBuf>,
+    build_directory: PathBuf,
 }
 
 impl Workspace {
@@ -43,7 +42,7 @@ impl Workspace {
 
     /// Returns the directory of its compiled libraries.
     pub fn build_directory(&self) -> &Path {
-        self.build_directory.as_ref().unwrap_or(&self.target_directory)
+        &self.build_directory
     }
 }
 

@@ -73,7 +73,7 @@ impl ProgressLines {
         self.note(searcher, describe());
 
         let parts: Vec<&str> = self.parts.iter().flatten().map(String::as_str).collect();
-        let test = self.test.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
+        let test = self.test.as_ref().map_or_default(|name| format!(" in `{name}`"));
         Some(format!("searching{test} for {} s: {}", elapsed.as_secs(), parts.join("; ")))
     }
 }

@@ -17,7 +17,7 @@ pub(crate) fn write_to_terminal(text: &str) {
 
 /// Writes a warning that also shows in a passing test. Its `origin` is a phrase such as "with seed 3".
 pub(crate) fn warn_visibly(origin: &str, warning: &dyn fmt::Display) {
-    let test = current_test().map(|name| format!(" of `{name}`")).unwrap_or_default();
+    let test = current_test().map_or_default(|name| format!(" of `{name}`"));
 
     write_to_terminal(&format!("warning, {origin}{test}: {warning}"));
 }

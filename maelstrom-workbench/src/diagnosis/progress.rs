@@ -98,9 +98,9 @@ impl Progress {
         work: impl FnOnce() -> T,
     ) -> T {
         let start = AwakeInstant::now();
-        let test = current_test().map(|name| format!(" `{name}`")).unwrap_or_default();
+        let test = current_test().map_or_default(|name| format!(" `{name}`"));
         let cause = problem.and_then(|problem| problem.text.lines().next());
-        let cause = cause.map(|line| format!("\n  {line}")).unwrap_or_default();
+        let cause = cause.map_or_default(|line| format!("\n  {line}"));
         let mut first_line = Some(format!("{verdict}; diagnosing{test}{cause}"));
 
         with_ticker(

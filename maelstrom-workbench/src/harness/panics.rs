@@ -38,7 +38,7 @@ fn install_hook() {
     HOOK.call_once(|| {
         let print = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            let location = info.location().map(ToString::to_string).unwrap_or_default();
+            let location = info.location().map_or_default(ToString::to_string);
             LAST_LOCATION.replace(location.clone());
             maelstrom::driver_api::first_panic::note(info);
 

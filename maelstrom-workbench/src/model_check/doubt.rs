@@ -90,7 +90,7 @@ impl fmt::Display for Doubt {
                 write!(out, "{node} behaves differently when its inputs are repeated. {CAUSES}")
             }
             Self::Unconfirmed { reason } => {
-                let reason = reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+                let reason = reason.as_ref().map_or_default(|reason| format!(" ({reason})"));
                 write!(
                     out,
                     "a trace failed{reason}, but not in the same way when it was repeated. {CAUSES}, or scenarios \
@@ -165,7 +165,7 @@ impl fmt::Display for SearchLimit {
                 write!(out, "more than {limit} messages are in flight, mostly {route}. Do they multiply?")
             }
             Self::Deliveries { limit, route } => {
-                let route = route.as_ref().map(|route| format!(", such as {route}")).unwrap_or_default();
+                let route = route.as_ref().map_or_default(|route| format!(", such as {route}"));
                 write!(
                     out,
                     "a check fails after a recovery, but in that the nodes had not finished an exchange after {limit} \

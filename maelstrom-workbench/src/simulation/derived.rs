@@ -213,7 +213,7 @@ impl TestDefinition {
 
     pub(super) fn assess(&self, outcomes: &Outcomes) -> Assessment {
         let is_replay = self.config.schedule.is_some();
-        self.derived_load().map(|load| Assessment::of(outcomes, &load, is_replay)).unwrap_or_default()
+        self.derived_load().map_or_default(|load| Assessment::of(outcomes, &load, is_replay))
     }
 
     /// Completes a run's list of what no longer fits in the test's saved schedule.

@@ -142,7 +142,7 @@ impl TestDefinition {
         subject: &Subject<'_>,
         searched: Searched,
     ) -> Option<Report> {
-        let recovery = self.fault(FaultKind::Kill).map(Nemesis::time_to_recover).unwrap_or_default();
+        let recovery = self.fault(FaultKind::Kill).map_or_default(Nemesis::time_to_recover);
 
         let (test, run, transcript) =
             failing.schedules(subject, recovery).into_iter().find_map(|schedule| {

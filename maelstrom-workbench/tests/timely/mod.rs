@@ -89,7 +89,7 @@ fn check(seed: u64, results: &Mutex<Results>) {
             (&mut results.false_alarms, &explored)
         };
 
-        let reasons = report.first_failure().map(|run| run.explanations().join("\n")).unwrap_or_default();
+        let reasons = report.first_failure().map_or_default(|run| run.explanations().join("\n"));
         failures
             .insert(seed, format!("{reasons}\n{protocol}\nreproduce with FIRST_PROTOCOL={seed} PROTOCOLS=1"));
     }

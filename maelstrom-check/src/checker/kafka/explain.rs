@@ -76,7 +76,7 @@ impl Report<'_, '_> {
     }
 
     pub(super) fn aborted(&self, poll: &UnexpectedPoll) -> String {
-        let failed = poll.writer.map(|writer| format!(", {},", self.sent(writer))).unwrap_or_default();
+        let failed = poll.writer.map_or_default(|writer| format!(", {},", self.sent(writer)));
         format!("{}{failed} was polled by {}", self.message(poll.id), self.who(poll.reader))
     }
 
@@ -140,18 +140,18 @@ impl Report<'_, '_> {
         if let Some(reader) = message.first_poll {
             return format!("{text}, first polled by {}, counts as unseen in Maelstrom", self.who(reader));
         }
-        let sent = message.writer.map(|writer| format!(", {}", self.sent(writer))).unwrap_or_default();
+        let sent = message.writer.map_or_default(|writer| format!(", {}", self.sent(writer)));
         let offset = message.offsets.first();
-        let offset = offset.map(|offset| format!(" with offset {offset}")).unwrap_or_default();
+        let offset = offset.map_or_default(|offset| format!(" with offset {offset}"));
         let last = self.operations.last_success();
-        let until = last.map(|last| format!(" until the end, at {}", self.time(last))).unwrap_or_default();
+        let until = last.map_or_default(|last| format!(" until the end, at {}", self.time(last)));
         format!("{text}{sent}{offset}, was not polled{until}")
     }
 
     pub(super) fn incomplete_poll(&self, incomplete: &IncompletePoll) -> String {
         let who = self.who(incomplete.poll);
         let writer = self.operations.message(incomplete.id).writer;
-        let sent = writer.map(|writer| format!(", {},", self.sent(writer))).unwrap_or_default();
+        let sent = writer.map_or_default(|writer| format!(", {},", self.sent(writer)));
         format!(
             "the last poll of {who} returned nothing, though the process had not polled {}{sent} yet, and others had",
             self.message(incomplete.id)

@@ -193,8 +193,7 @@ fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, ArgErrors> {
 
 /// Returns the options that decide which rows and seeds a sweep has.
 fn name(Test { options, .. }: &Test, seeds: &Range<u64>) -> String {
-    let nodes =
-        options.node_count.as_ref().map(|counts| format!(" --node-count {counts}")).unwrap_or_default();
+    let nodes = options.node_count.as_ref().map_or_default(|counts| format!(" --node-count {counts}"));
     let workload = &options.checks.workload;
 
     format!("-w {workload}{nodes} --rate {} --latency {} --seeds {seeds:?}", options.rate, options.latency)

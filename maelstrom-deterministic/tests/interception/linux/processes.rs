@@ -92,7 +92,7 @@ fn a_seed_gives_the_same_journal_in_another_process() {
     let here = journals();
 
     assert!(here.lines().count() > 200);
-    assert!(here == output_of("journals", "").0);
+    assert_eq!(here, output_of("journals", "").0);
 }
 
 fn a_program_in_lock_step_makes_the_same_run_as_its_node_in_process() {

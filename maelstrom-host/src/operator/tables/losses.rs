@@ -87,7 +87,7 @@ fn unread_members(
 
     // What an earlier version has left in the data is no slip of the user, unless the user has changed it.
     let before = exported.and_then(|exported| exported.members.as_ref());
-    let now = before.map(|before| table.member_checksums(before)).unwrap_or_default();
+    let now = before.map_or_default(|before| table.member_checksums(before));
     let mut members: Vec<&UnreadMember> = members.iter().collect();
     members.retain(|member| !before.is_some_and(|before| before.has_same(&now, &member.path)));
 

@@ -92,7 +92,7 @@ impl ComposeFile {
     /// Returns the text of [`ENVIRONMENT_FILE`].
     pub(super) fn environment(&self) -> String {
         let lines = |project| format!("COMPOSE_PROJECT_NAME={project}\n{REQUIRED_VARIABLE}=present\n");
-        self.project.as_ref().map(lines).unwrap_or_default()
+        self.project.as_ref().map_or_default(lines)
     }
 
     /// Includes the former members.

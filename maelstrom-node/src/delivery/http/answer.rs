@@ -102,7 +102,7 @@ impl Answer {
         log(&self.json);
 
         let body: Fields<'_> = serde_json::from_str(&self.json).unwrap_or_default();
-        let detail = body.get("detail").map(|detail| format!(r#","detail":{detail}"#)).unwrap_or_default();
+        let detail = body.get("detail").map_or_default(|detail| format!(r#","detail":{detail}"#));
         let code = ErrorCode::Crash.number();
 
         Self { json: format!(r#"{{"type":"error","code":{code}{detail},"text":"{CRASH_TEXT}"}}"#), ..self }

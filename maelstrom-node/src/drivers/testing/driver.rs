@@ -137,7 +137,7 @@ impl TestDriver {
                 !call.is_earlier && driver.caller.as_ref().is_some_and(|caller| caller.inbox.is_empty())
             });
 
-            let replies = self.caller.as_mut().map(|caller| mem::take(&mut caller.inbox)).unwrap_or_default();
+            let replies = self.caller.as_mut().map_or_default(|caller| mem::take(&mut caller.inbox));
             if replies.is_empty() {
                 let deadlines = self.next_step(engine.deadline()).into_iter().chain(engine.deadline());
                 let next = deadlines.min().expect("a client waits for a reply or for a time");

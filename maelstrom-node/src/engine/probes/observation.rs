@@ -79,7 +79,7 @@ impl AnyEngine {
     /// Returns what the node has used since the step began.
     pub fn step_uses(&self) -> StepUses {
         let fingerprints = self.runtime().fingerprints();
-        fingerprints.map(|fingerprints| fingerprints.observation.uses.get()).unwrap_or_default()
+        fingerprints.map_or_default(|fingerprints| fingerprints.observation.uses.get())
     }
 
     /// Whether the step has used only its input, the node's fields and its storage: no task, timer, clock, link or key.

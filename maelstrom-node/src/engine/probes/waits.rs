@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// A deadline that is still this far away after the final year may be the limit that a request has drawn.
-const DISTANT: Duration = Duration::from_secs(86_400);
+const DISTANT: Duration = Duration::from_hours(24);
 
 impl AnyEngine {
     /// Follows the handler of a new message. It has not waited yet, so it can't have released a lock for which others wait.

@@ -49,7 +49,7 @@ fn report(runtime: &Runtime, subject: &Subject) {
 
     let kind = match subject {
         Subject::Payload(payload) => {
-            read_body(payload).map(|body| shortened(body.payload.kind())).unwrap_or_default().into()
+            read_body(payload).map_or_default(|body| shortened(body.payload.kind())).into()
         }
         Subject::Name(name) => SmolStr::new_static(name),
     };

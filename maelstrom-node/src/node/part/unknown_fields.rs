@@ -94,10 +94,10 @@ impl Known {
         if field.presence == Presence::Flattened {
             let names = (field.inner_names)();
             self.takes_others |= names.is_empty();
-            self.names.extend_from_slice(names);
+            self.names.extend(names);
         } else {
             self.names.push(field.name);
-            self.names.extend_from_slice(field.aliases);
+            self.names.extend(field.aliases);
         }
     }
 }

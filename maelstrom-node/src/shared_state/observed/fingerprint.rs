@@ -216,7 +216,7 @@ fn parse_time(word: &str) -> Option<Duration> {
     let of_unit = units.into_iter().find_map(|(unit, seconds)| Some((word.strip_suffix(unit)?, seconds)));
     let (number, seconds) = of_unit.unwrap_or((word, 1.0));
     let is_number = number.starts_with(|c: char| c.is_ascii_digit());
-    Duration::try_from_secs_f64(Some(number).filter(|_| is_number)?.parse::<f64>().ok()? * seconds).ok()
+    Duration::try_from_secs_f64(is_number.then_some(number)?.parse::<f64>().ok()? * seconds).ok()
 }
 
 /// Returns a time in microseconds, so that a search can order steps by nanoseconds.

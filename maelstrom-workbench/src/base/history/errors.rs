@@ -115,7 +115,7 @@ impl OperationError {
             other => abridged(&other.to_string(), MAX_TEXT).into_owned(),
         };
         let part = |k: usize| match &completion.error {
-            Some(Value::List(parts)) => parts.get(k).map(plain).unwrap_or_default(),
+            Some(Value::List(parts)) => parts.get(k).map_or_default(plain),
             Some(name) if k == 0 => plain(name),
             _ => String::new(),
         };

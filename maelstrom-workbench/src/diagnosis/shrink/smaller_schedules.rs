@@ -66,7 +66,7 @@ pub(super) fn end_of_named_operations(run: &Run) -> Option<Duration> {
 fn named_invocations(run: &Run) -> impl Iterator<Item = (&Step, usize)> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
     let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
-    let mut evidence = check_result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
+    let mut evidence = check_result.map_or_default(|check_result| check_result.evidence().clone());
     let positions = evidence.indices().filter_map(|index| run.history.position(*index));
     let named: BTreeSet<usize> =
         positions.flat_map(|position| [Some(position), run.history.other_half(position)]).flatten().collect();

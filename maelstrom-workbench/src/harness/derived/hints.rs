@@ -155,5 +155,5 @@ fn names_of(message: &ClientMessage) -> [String; 2] {
 fn nearest(name: &str, known: &BTreeSet<String>) -> String {
     let nearest =
         known.iter().min_by_key(|known| (!known.ends_with(name), strsim::osa_distance(name, known)));
-    nearest.map(|known| format!("; the nearest name is `{known}`")).unwrap_or_default()
+    nearest.map_or_default(|known| format!("; the nearest name is `{known}`"))
 }

@@ -187,7 +187,7 @@ mod tests {
 
         let mut faults: Vec<_> = lasting.into_iter().chain(LinkFaultKind::ALL.map(link_fault)).collect();
         faults.extend(FaultKind::all().filter(|kind| kind.is_lasting()).map(Fault::End));
-        faults.push(Fault::TimeJump(Duration::from_secs(86_400)));
+        faults.push(Fault::TimeJump(Duration::from_hours(24)));
         faults.extend(NodeChange::ALL.iter().map(|change| Fault::Node(*change, 11)));
         for fate in [
             Fate::Drop,

@@ -69,7 +69,7 @@ impl RequestBody {
             r#type: String,
         }
 
-        serde_json::from_str::<Typed>(&self.to_string()).map(|body| body.r#type).unwrap_or_default()
+        serde_json::from_str::<Typed>(&self.to_string()).map_or_default(|body| body.r#type)
     }
 
     /// The fields as JSON text, without braces.

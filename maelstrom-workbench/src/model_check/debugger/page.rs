@@ -75,13 +75,7 @@ impl ByHand {
                 .map(|edge| self.step_anchor("", &edge.transition.step, place.address_of(edge.to)))
                 .collect(),
             others: self.other_branches(place).collect(),
-            earlier: self
-                .space
-                .setup
-                .prefix
-                .as_ref()
-                .map(|prefix| earlier_steps(&prefix.run))
-                .unwrap_or_default(),
+            earlier: self.space.setup.prefix.as_ref().map_or_default(|prefix| earlier_steps(&prefix.run)),
             failure: self.failure.clone(),
         };
         self.add_choices(&mut menu, place, &choices);

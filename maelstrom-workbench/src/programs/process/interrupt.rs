@@ -125,7 +125,7 @@ impl Interrupt {
     /// Waits for one of these pipes or a signal, at most a day. Returns the number of those that are ready.
     pub(super) fn wait<'p>(&'p self, pipes: &mut Vec<PollFd<'p>>, timeout: Duration) -> io::Result<usize> {
         pipes.push(PollFd::new(&self.pipe, PollFlags::IN));
-        let timeout = Timespec::try_from(timeout.min(Duration::from_secs(86_400))).expect("a day fits");
+        let timeout = Timespec::try_from(timeout.min(Duration::from_hours(24))).expect("a day fits");
         match poll(pipes, Some(&timeout)) {
             Err(Errno::INTR) => Ok(1),
             ready => Ok(ready?),

@@ -106,7 +106,7 @@ pub(super) fn name_storm(run: &mut Run) {
 
     let bytes = run.bytes();
     let commonest = bytes.iter().flat_map(MessageBytes::by_type).max_by_key(|of_type| of_type.messages);
-    let kind = commonest.map(|of_type| format!(", most often `{}`", of_type.name)).unwrap_or_default();
+    let kind = commonest.map_or_default(|of_type| format!(", most often `{}`", of_type.name));
     let storm = format!(
         ". The cause may be a storm of messages: the nodes sent {sent}, or {per_operation:.0} for each operation{kind}"
     );

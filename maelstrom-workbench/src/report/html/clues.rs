@@ -13,7 +13,7 @@ const MAX_VALUE: usize = 80;
 /// Returns the text of an operation that shows the failure, with its name in a cycle, and with what it misses or its last request.
 pub(super) fn with_evidence(data: &ReportData, index: usize, text: &str) -> String {
     let transaction = data.cycle.iter().flat_map(|cycle| &cycle.transactions).find(|txn| txn.index == index);
-    let name = transaction.map(|transaction| format!("{}, ", transaction.name)).unwrap_or_default();
+    let name = transaction.map_or_default(|transaction| format!("{}, ", transaction.name));
 
     let request = || last_request(data, find(data, index)?);
     let detail = missed_values(data, index).or_else(request).map(|detail| format!("; {detail}"));

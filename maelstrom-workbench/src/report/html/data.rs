@@ -229,7 +229,7 @@ impl ReportData {
         let missing =
             focus.evidence.operations.iter().filter_map(|index| missing_values(&run.history, *index));
         let mut data = Self {
-            turning_point: info.turning_point.as_ref().map(ToString::to_string).unwrap_or_default(),
+            turning_point: info.turning_point.as_ref().map_or_default(ToString::to_string),
             info,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             seed: run.seed.to_string(),

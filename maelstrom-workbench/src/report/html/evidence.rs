@@ -30,7 +30,7 @@ impl Focus {
     pub(super) fn of(run: &Run) -> Self {
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
         let result = results.find(|check_result| check_result.verdict() != Verdict::Valid);
-        let mut evidence = result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
+        let mut evidence = result.map_or_default(|check_result| check_result.evidence().clone());
         for index in evidence.indices() {
             *index = invocation(&run.history, *index).map_or(*index, |operation| operation.index);
         }

@@ -127,7 +127,7 @@ mod tests {
             );
             // Ten are in flight at any time.
             if let Some(ended) = id.checked_sub(10) {
-                assert!(sample.sent(ended) == Some(sent - 10));
+                assert_eq!(sample.sent(ended), Some(sent - 10));
                 sample.end(ended, (Delivery::Received, sent), is_pinned);
             }
         }

@@ -123,7 +123,7 @@ impl Rung {
         let events = counts.into_iter().chain(faults).filter(|(count, _)| *count > 0);
         let events: Vec<String> = events.map(|(count, noun)| format::count(count, noun)).collect();
 
-        let role = self.fault.role.map(|role| format!(" at {role}")).unwrap_or_default();
+        let role = self.fault.role.map_or_default(|role| format!(" at {role}"));
         format::list(&events, "and") + &role
     }
 }

@@ -182,7 +182,7 @@ impl<'t> Checker<'t> {
         let objection = self.test.with_any_delay().objection_to(&result, self.max_hold);
         let result = if objection.is_none() { test.end_model_check(result) } else { result };
 
-        let recovery = self.patient.as_ref().map(TestDefinition::calls_for_recovery).unwrap_or_default();
+        let recovery = self.patient.as_ref().map_or_default(TestDefinition::calls_for_recovery);
         let call = format!("{recovery}.every_order({code})");
         let check = Check { rung: climb.rung.clone(), call, result, objection };
 
@@ -226,7 +226,7 @@ fn left_to_runs(tolerance: &Tolerance, nodes: &[String], common: Common) -> Vec<
     let mut gaps = Vec::from_iter(timers);
 
     let faults = tolerance.faults_of_runs_only(nodes).map(|fault| {
-        let role = fault.aimed_at().map(|role| format!(" at {role}")).unwrap_or_default();
+        let role = fault.aimed_at().map_or_default(|role| format!(" at {role}"));
         format!("`{}`{role}", fault.kind.name())
     });
     let faults: Vec<String> = faults.collect();

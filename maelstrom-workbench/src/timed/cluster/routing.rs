@@ -283,7 +283,7 @@ impl Cluster<'_> {
         }
 
         let route = self.transport.circling.route_in_flight(self.network());
-        let circling = route.map(|route| format!("; {route} circles")).unwrap_or_default();
+        let circling = route.map_or_default(|route| format!("; {route} circles"));
         self.end_with(limit, reason, &circling);
     }
 

@@ -45,10 +45,8 @@ impl Cluster<'_> {
             Phase::Settling { until } => {
                 Some(if self.network().deadline().is_some() { *until } else { self.now() })
             }
-            Phase::Recovering { since } => {
-                Some(self.now().max(self.phases.recovery_end(*since, &self.config)))
-                    .filter(|_| !self.clients.requests.has_init())
-            }
+            Phase::Recovering { since } => (!self.clients.requests.has_init())
+                .then_some(self.now().max(self.phases.recovery_end(*since, &self.config))),
             Phase::Jumping { until } => Some(*until),
             Phase::Final(phase) => phase.deadline(),
             _ => None,

@@ -44,7 +44,7 @@ impl Store {
 
         // Neither is a change, and neither may hide one.
         first.counts.entry(1).or_default();
-        first.set = first.set.drain().collect();
+        first.set = std::mem::take(&mut first.set);
 
         match change {
             "pair" => first.pairs[0] = (0, 9),

@@ -10,7 +10,7 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
 };
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 #[maelstrom::protocol]
 trait Greeter {

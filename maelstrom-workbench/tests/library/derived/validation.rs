@@ -56,7 +56,7 @@ impl Theatre {
     #[rpc]
     fn book(&mut self, ctx: &Context<Self>, date: String) {
         let Ok(day) = humantime::parse_rfc3339(&format!("{date}T00:00:00Z")) else { return };
-        let is_ahead = day > UNIX_EPOCH + ctx.unix_time() + Duration::from_secs(86_400);
+        let is_ahead = day > UNIX_EPOCH + ctx.unix_time() + Duration::from_hours(24);
 
         assert!(!is_ahead || !date.ends_with("-31"));
     }

@@ -184,7 +184,7 @@ fn kills() -> Nemesis {
 
 /// Returns the first problem of a run.
 fn problem<N: maelstrom::Node>(test: &Simulation<N>) -> String {
-    test.run_seed(0).problems.first().map(|problem| headline(&problem.text).to_owned()).unwrap_or_default()
+    test.run_seed(0).problems.first().map_or_default(|problem| headline(&problem.text).to_owned())
 }
 
 fn reason(result: &Exploration) -> &str {

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 use maelstrom::{Context, Durable, DurableMap, DurableTimers, Error, Handle, Result};
 use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis};
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mistake {

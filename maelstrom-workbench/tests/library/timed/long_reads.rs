@@ -60,7 +60,7 @@ fn bytes_after_storing(run: &Run) -> usize {
     store.write(run, None, RunInfo::new("broadcast")).unwrap();
 
     let stored = fs::read(store.path().join("history.jsonl")).unwrap();
-    assert!(History::read(stored.as_slice()).unwrap() == run.history);
+    assert_eq!(History::read(stored.as_slice()).unwrap(), run.history);
 
     run.history.bytes_of_reads()
 }

@@ -7,7 +7,7 @@ use maelstrom_workbench::{Run, Schedule, Simulation, checker::Verdict, nemesis::
 
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 fn jumping<N: Node>(test: Simulation<N>) -> Simulation<N> {
     test.nodes(1)

@@ -56,7 +56,7 @@ fn short_runs_finish_the_stopped_compaction() {
         assert_eq!(reply["type"], "put_ok");
     }
 
-    assert!(read(&directory) == state_after(last));
+    assert_eq!(read(&directory), state_after(last));
 }
 
 fn start(directory: &Path) -> Hosts<Till> {

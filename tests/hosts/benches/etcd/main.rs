@@ -196,9 +196,9 @@ fn print_single_writes(rounds: &[Round]) {
 
         let name = &names()[*system];
         let ratios = ratios(rounds, *system, millis);
-        let device = device_per_write(rounds, *system)
-            .map(|Counters { flushes, kilobytes }| format!("; {flushes:.2} flushes, {kilobytes:.1} kB"))
-            .unwrap_or_default();
+        let device = device_per_write(rounds, *system).map_or_default(|Counters { flushes, kilobytes }| {
+            format!("; {flushes:.2} flushes, {kilobytes:.1} kB")
+        });
         println!("  {name:14} {median:6.2} ms, {ratios}{device}");
     }
 }

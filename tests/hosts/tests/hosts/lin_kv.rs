@@ -140,7 +140,7 @@ async fn soak_a_follower_that_missed_ten_megabytes_catches_up(transport: Transpo
     service.kill("n1");
     service.start("n3", "n1,n2,n3");
     client.until_ok(None, "write", json!({"key": "last", "value": 1})).await;
-    assert!(client.until_ok(None, "read", json!({"key": "large"})).await["value"] == large);
+    assert_eq!(client.until_ok(None, "read", json!({"key": "large"})).await["value"], large);
 }
 
 async fn soak_lin_kv_is_linearizable_as_a_service_while_nodes_are_killed(transport: Transport) {

@@ -305,7 +305,7 @@ impl Browser<'_> {
     pub fn console(&self) -> Result<Vec<Message>> {
         let entries = self.post("se/log", &json!({"type": "browser"}))?;
         let text = |entry: &Value, name: &str| entry[name].as_str().unwrap_or_default().to_owned();
-        let entries = entries.as_array().map(Vec::as_slice).unwrap_or_default();
+        let entries = entries.as_array().map_or_default(Vec::as_slice);
         Ok(entries
             .iter()
             .map(|entry| Message { level: text(entry, "level"), text: text(entry, "message") })

@@ -19,7 +19,7 @@ use crate::{
 
 const KEYS: usize = 6;
 const HOUR: Duration = Duration::from_secs(3_600);
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 /// The program without the option.
 #[derive(Default)]

@@ -119,7 +119,7 @@ fn wait(stdin: Option<&Stdin>, wake: &WakePipe, timeout: Option<Duration>) -> Re
 
 /// Converts a duration, limited to a day.
 fn timespec(duration: Duration) -> Timespec {
-    Timespec::try_from(duration.min(Duration::from_secs(86_400))).expect("a day fits")
+    Timespec::try_from(duration.min(Duration::from_hours(24))).expect("a day fits")
 }
 
 #[cfg(test)]

@@ -69,7 +69,7 @@ where
         let outcome = catch_unwind(AssertUnwindSafe(|| Box::from_iter((self.function)(key, value))));
 
         let mut terms = outcome.unwrap_or_else(|panic| {
-            let field = map.changes.indexes.field.map(|field| format!(" of `{field}`")).unwrap_or_default();
+            let field = map.changes.indexes.field.map_or_default(|field| format!(" of `{field}`"));
             let text = format!(
                 "the index `{}`{field} panics at the key {}: {}",
                 type_name::<F>(),

@@ -24,7 +24,7 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
     where
         T: Borrow<Q>,
     {
-        self.keys.get(term).map(BTreeSet::iter).unwrap_or_default()
+        self.keys.get(term).map_or_default(BTreeSet::iter)
     }
 
     /// Returns the least key among the entries that have this term.

@@ -306,7 +306,7 @@ impl Registry {
 
 impl DueTimer {
     pub(crate) fn key_text(&self) -> String {
-        self.key.json().map(|json| json.as_str().to_owned()).unwrap_or_default()
+        self.key.json().map_or_default(|json| json.as_str().to_owned())
     }
 
     /// Whether it has failed, and was neither cancelled nor replaced since.

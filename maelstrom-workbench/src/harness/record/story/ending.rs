@@ -209,7 +209,7 @@ impl Hop<'_> {
     /// `n0 → n1: vote {"term":3}`, as in a trace.
     fn describe(&self) -> String {
         let Self { name, src, dest, event, .. } = self;
-        let fields = fields(&event.line).map(|fields| format!(" {fields}")).unwrap_or_default();
+        let fields = fields(&event.line).map_or_default(|fields| format!(" {fields}"));
         let fate = match event.kind {
             EventKind::Send | EventKind::Receive => "",
             EventKind::Lost => ", lost",

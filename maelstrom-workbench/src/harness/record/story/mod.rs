@@ -109,7 +109,7 @@ impl Run {
         let steps = self.steps(telling, max_faults, &statuses);
 
         // A message comes before the status that it has changed.
-        let mut entries = self.ending(telling, steps.length()).map(|it| it.messages).unwrap_or_default();
+        let mut entries = self.ending(telling, steps.length()).map_or_default(|it| it.messages);
         entries.extend(steps.entries(&statuses, false));
         entries.compact_sort_by_key(|entry| entry.time);
         entries
@@ -146,7 +146,7 @@ impl Run {
     fn lines_of_steps(&self, telling: Telling, taken: usize) -> Vec<String> {
         let statuses = Statuses::of(self);
         let steps = self.steps(telling, telling.max_steps_of_faults(), &statuses);
-        let ending = self.ending(telling, steps.length()).map(|ending| ending.lines()).unwrap_or_default();
+        let ending = self.ending(telling, steps.length()).map_or_default(|ending| ending.lines());
 
         let max_lines = MAX_LINES.saturating_sub(taken + ending.len()).max(MIN_LINES_OF_STEPS);
         [steps.into_lines(&statuses, max_lines), ending].concat()
@@ -340,7 +340,7 @@ impl Run {
             Kind::Ok => format!("ok{after}"),
             kind => {
                 let request = sent_requests(completion).last().filter(|request| request.name != completion.f);
-                let place = request.map(|request| format!(", in `{}`", request.name)).unwrap_or_default();
+                let place = request.map_or_default(|request| format!(", in `{}`", request.name));
                 format!("{kind}{after}{place}: {}", self.error_in_brief(completion))
             }
         }

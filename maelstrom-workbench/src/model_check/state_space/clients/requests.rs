@@ -91,7 +91,7 @@ impl Clients {
 
         // The request is no operation, so only the node can say whether it means anything.
         let mut sent = transition.sent.iter().map(|id| messages.get(*id));
-        let reply = sent.find(|message| message.is_reply_to(request)).map(Message::body).unwrap_or_default();
+        let reply = sent.find(|message| message.is_reply_to(request)).map_or_default(Message::body);
         let cause = match ErrorReply::of(&reply) {
             Some(_) if is_only_for_peers(&reply) => {
                 "it is only for peers: a client may not send it".to_owned()

@@ -59,7 +59,7 @@ impl ProcessBackend<'_, '_> {
 
     /// Delivers the messages that have waited for a node to start.
     pub(super) fn release(&mut self, node: usize) {
-        for line in self.nodes[node].waiting.take().map(Waiting::into_lines).unwrap_or_default() {
+        for line in self.nodes[node].waiting.take().map_or_default(Waiting::into_lines) {
             self.enqueue(node, &line);
         }
     }

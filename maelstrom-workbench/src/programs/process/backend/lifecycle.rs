@@ -41,8 +41,7 @@ impl ProcessBackend<'_, '_> {
         }
 
         let process = &mut self.nodes[node].process;
-        self.cpu_time_of_killed +=
-            process.group.and_then(activity_of).map(|it| it.cpu_time).unwrap_or_default();
+        self.cpu_time_of_killed += process.group.and_then(activity_of).map_or_default(|it| it.cpu_time);
 
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {

@@ -258,7 +258,7 @@ impl<'c> Battery<'c> {
 
 /// Returns a message to the node, with these fields in its body.
 pub(super) fn line(src: &str, fields: &str, msg_id: Option<u64>) -> String {
-    let msg_id = msg_id.map(|msg_id| format!(r#","msg_id":{msg_id}"#)).unwrap_or_default();
+    let msg_id = msg_id.map_or_default(|msg_id| format!(r#","msg_id":{msg_id}"#));
     format!(r#"{{"src":"{src}","dest":"{NODE}","body":{{{fields}{msg_id}}}}}"#)
 }
 

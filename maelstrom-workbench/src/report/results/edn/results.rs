@@ -42,7 +42,7 @@ impl ResultsEdn {
 
     /// Returns what Maelstrom logs at the beginning and the end of a run. `check` takes its options from the command line.
     pub(in super::super) fn log(&self, command_line: Option<&str>) -> String {
-        let beginning = command_line.map(|line| format!("Command line:\n{line}\n\n")).unwrap_or_default();
+        let beginning = command_line.map_or_default(|line| format!("Command line:\n{line}\n\n"));
         let closing_line = match self.verdict {
             Verdict::Valid => "Everything looks good! ヽ(‘ー`)ノ",
             Verdict::Unknown => "Errors occurred during analysis, but no anomalies found. ಠ~ಠ",

@@ -242,7 +242,7 @@ impl<'w> Worker<'w> {
     }
 
     fn further(&self, op: &Op, kind: Kind) -> Further {
-        self.session.as_ref().map(|session| session.further(op, kind)).unwrap_or_default()
+        self.session.as_ref().map_or_default(|session| session.further(op, kind))
     }
 
     /// Returns its client, after it has got a new one if it had none.

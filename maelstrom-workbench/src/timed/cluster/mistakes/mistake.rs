@@ -70,7 +70,7 @@ impl Mistake {
     }
 
     pub(crate) fn text(&self, nodes: &[String]) -> String {
-        let line = self.line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
+        let line = self.line.as_ref().map_or_default(|line| format!("\n{line}"));
         self.sentence(nodes) + &line
     }
 

@@ -240,7 +240,7 @@ impl Transport {
         }
 
         let most = types.into_iter().max_by_key(|(_, count)| *count);
-        let most = most.map(|(kind, _)| format!(" (mostly `{kind}`)")).unwrap_or_default();
+        let most = most.map_or_default(|(kind, _)| format!(" (mostly `{kind}`)"));
         format!("{} in flight{most}", self.network.in_flight)
     }
 }

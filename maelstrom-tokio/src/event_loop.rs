@@ -119,7 +119,7 @@ impl EmbeddedRuntime for Tokio {
     }
 
     fn take_limitations(&self) -> Vec<TokioLimitation> {
-        self.gate.as_deref().map(Gate::take_limitations).unwrap_or_default()
+        self.gate.as_deref().map_or_default(Gate::take_limitations)
     }
 
     fn end(mut self: Box<Self>, work: &mut dyn FnMut()) {

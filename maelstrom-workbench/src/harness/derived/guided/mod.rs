@@ -52,8 +52,8 @@ const STEPS_PER_WAIT: [u64; 4] = [u64::MAX, 48, 16, 6];
 const LONGEST_WAITS_S: [u64; 4] = [100, 10_000, 1_000_000, 100_000_000];
 const STEPS_PER_RESTART: u64 = 60;
 /// No wait is longer, and none begins after 50 years, so that a Unix time still fits a `u32`.
+const LONGEST_WAIT: Duration = Duration::from_secs(3 * 365 * 86_400);
 const LAST_WAIT: Duration = Duration::from_secs(50 * 365 * 86_400);
-const LAST_WAIT: Duration = Duration::from_hours(438000);
 
 pub(crate) struct GuidedSearch<'s> {
     subject: &'s Subject<'s>,

@@ -91,7 +91,7 @@ impl Member {
         let chitchat = self.server.chitchat();
         let chitchat = chitchat.try_lock().expect("no task has the lock between steps");
 
-        chitchat.node_state(owner.server.chitchat_id()).map(Replica::from).unwrap_or_default()
+        chitchat.node_state(owner.server.chitchat_id()).map_or_default(Replica::from)
     }
 }
 

@@ -4,8 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use super::{Location, Messages, PartKind, PartMessages};
 use crate::{
     base::error::Result,
@@ -15,24 +13,21 @@ use crate::{
 /// The part of the storage that has the list, under an empty key.
 const PARTS: &str = "$durable/parts";
 
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum Listing {
-    Part,
-    Gossip,
-    /// A start has gone without it, and was not refused.
-    Former,
-}
+/// What the list says of a name.
+const PART: &str = "part";
+const GOSSIP: &str = "gossip";
+/// A start has gone without it, and was not refused.
+const FORMER: &str = "former";
 
 struct Declared {
     storage: String,
-    listing: Listing,
+    listing: &'static str,
     is_durable_gossip: bool,
 }
 
 pub(crate) struct PartList {
     /// `None` if no program with parts has run, or none that keeps this list.
-    stored: Option<BTreeMap<String, Listing>>,
+    stored: Option<BTreeMap<String, String>>,
     declared: Vec<Declared>,
 }
 
@@ -64,10 +59,10 @@ impl PartList {
         // A gossiped field keeps its state in a log. Any other data only names its peers.
         let has_log = !data.log().is_empty();
 
-        match self.stored.as_ref().map(|stored| stored.get(name)) {
-            Some(Some(Listing::Part)) => true,
-            Some(Some(Listing::Gossip)) => has_log,
-            Some(Some(Listing::Former) | None) => false,
+        match self.stored.as_ref().map(|stored| stored.get(name).map(String::as_str)) {
+            Some(Some(PART)) => true,
+            Some(Some(GOSSIP)) => has_log,
+            Some(_) => false,
             // Without a list, a log may also be one that handlers keep.
             None => has_log && begins_gossip,
         }
@@ -83,8 +78,8 @@ impl PartList {
         Storage::new(store).part(PARTS).put("", &list)
     }
 
-    fn updated(&self) -> BTreeMap<&str, Listing> {
-        let former = self.stored.iter().flatten().map(|(name, _)| (name.as_str(), Listing::Former));
+    fn updated(&self) -> BTreeMap<&str, &str> {
+        let former = self.stored.iter().flatten().map(|(name, _)| (name.as_str(), FORMER));
         former.chain(self.declared.iter().map(|part| (part.storage.as_str(), part.listing))).collect()
     }
 }
@@ -101,7 +96,7 @@ fn declare(
 
         declared.push(Declared {
             storage: location.storage.clone(),
-            listing: if is_gossip { Listing::Gossip } else { Listing::Part },
+            listing: if is_gossip { GOSSIP } else { PART },
             is_durable_gossip: listed.is_some_and(|part| part.is_durable_gossip),
         });
     }

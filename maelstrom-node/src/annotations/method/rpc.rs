@@ -172,7 +172,7 @@ pub mod peers_only {}
 ///
 /// | `deny_unknown_fields` in | applies to |
 /// | --- | --- |
-/// | `#[rpc(…)]`, `#[message(…)]` | this message and its aliases, also if a handler with [`overrides`](overrides) replaces it |
+/// | `#[rpc(…)]`, `#[message(…)]` | this message and its aliases, also if a handler with [`overrides`] replaces it |
 /// | `#[maelstrom::node(…)]` | the messages of this node or part, and of its modules, protocols and parts |
 /// | `#[maelstrom::handlers(…)]`, `#[maelstrom::protocol(…)]` | the messages of this module or protocol |
 ///

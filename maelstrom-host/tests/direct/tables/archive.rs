@@ -62,8 +62,11 @@ impl Archive {
     }
 
     /// Data of a first load must not pass for that of an earlier version.
-    fn convert(_: Storage<'_>, version: u32) -> Result<()> {
-        Err(Error::abort(format_args!("no data has version {version}")))
+    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        let euros: u128 = storage.get("euros")?.ok_or(Error::abort("version 0 has euros"))?;
+
+        storage.remove("euros");
+        storage.put("total", &(100 * euros))
     }
 
     #[rpc]

@@ -69,6 +69,7 @@ impl Club {
 
     #[rpc(reply(truncated))]
     fn sign(&mut self, ctx: &Context<Self>, name: String) -> bool {
+        self.visit(format!("signed by {name}"));
         ctx.after(Duration::from_secs(1), ClubEvent::Bill { name });
         false
     }

@@ -233,7 +233,7 @@ fn a_stored_value_is_a_problem_if_it_is_needed_and_a_warning_if_it_is_ignored() 
 
     expect![[r#"
         problem: n1 (Old) can't read the stored value "needed" after running as New: the field `[1].command` is missing
-        problem: n1 replied to its `init` with {"code":13,"in_reply_to":1,"msg_id":0,"text":"reading \"needed\" from the storage: the field `[1]`: JSON error: missing field `command` at line 1 column 42","type":"error"}, expected an `init_ok`
+        problem: n1 replied to its `init` with {"code":13,"in_reply_to":1,"msg_id":1,"text":"reading \"needed\" from the storage: the field `[1]`: JSON error: missing field `command` at line 1 column 42","type":"error"}, expected an `init_ok`
     "#]].assert_eq(&findings(&needed));
     expect![[r#"
         warning: n1 (Old) can't read the stored value "cache" after running as New: the field `term`: invalid type: string "1", expected u64
@@ -246,7 +246,7 @@ fn a_stored_value_that_is_then_read_as_another_type_is_not_reported() {
     assert_eq!(findings(&run(Deed::StoreAndDowngrade("log"), json!("text"))), "");
     expect![[r#"
         problem: n1 (Old) can't read entry 0 of its stored log after running as New: invalid type: integer `7`, expected a string
-        problem: n1 replied to its `init` with {"code":13,"in_reply_to":1,"msg_id":0,"text":"reading entry 0 of the stored log: JSON error: invalid type: integer `7`, expected a string at line 1 column 1","type":"error"}, expected an `init_ok`
+        problem: n1 replied to its `init` with {"code":13,"in_reply_to":1,"msg_id":1,"text":"reading entry 0 of the stored log: JSON error: invalid type: integer `7`, expected a string at line 1 column 1","type":"error"}, expected an `init_ok`
     "#]].assert_eq(&findings(&run(Deed::StoreAndDowngrade("log"), json!(7))));
 }
 

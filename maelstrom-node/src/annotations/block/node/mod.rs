@@ -197,7 +197,7 @@ pub mod parts {}
 /// #[derive(Default)]
 /// struct Wrapper { counter: Part<Counter> }
 ///
-/// #[maelstrom::node(extends(counter: Counter))]
+/// #[maelstrom::node(atomic, extends(counter: Counter))]
 /// impl Wrapper {}
 ///
 /// let mut node = TestNode::<Wrapper>::new("n1", ["n1"]);

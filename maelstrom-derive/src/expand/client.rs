@@ -91,7 +91,8 @@ fn methods_trait(model: &Model, names: &Names, generics: &Generics) -> TokenStre
     let about = doc(&format!("The methods of `{client}`, for the client of a node that lists the protocol."));
 
     let (_, of_protocol, _) = model.generics.split_for_impl();
-    let bound = quote!(#krate::__private::protocol::ClientOf<'c, dyn #name #of_protocol, #recipients>);
+    let client_of = super::protocols::client_of(model);
+    let bound = quote!(#client_of<'c, dyn #name #of_protocol, #recipients>);
     let (declared, ty_generics, where_clause) = generics.split_for_impl();
     let mut with_client = generics.clone();
     with_client.params.push(parse_quote!(#any: #bound + ?::core::marker::Sized));

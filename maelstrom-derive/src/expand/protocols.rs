@@ -66,12 +66,12 @@ pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = Toke
 pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
     let (krate, Names { client, recipients, .. }) = (&model.krate, names);
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
-    let allow_lints = allow_lints(model);
+    let (allow_lints, client_of) = (allow_lints(model), client_of(model));
 
     let impls = model.protocols.iter().map(|ListedProtocol { name, path }| {
         quote! {
             #allow_lints
-            impl #impl_generics #krate::__private::protocol::ClientOf<'c, dyn #path, #recipients> for #client #ty_generics #where_clause {
+            impl #impl_generics #client_of<'c, dyn #path, #recipients> for #client #ty_generics #where_clause {
                 fn client(&self) -> <dyn #path as #krate::Protocol>::Client<'c, #recipients> {
                     self.#name()
                 }
@@ -79,6 +79,11 @@ pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) ->
         }
     });
     impls.collect()
+}
+
+/// The trait of a client of a node that lists a protocol. A shorter alias would replace this name in rustc's errors.
+pub(super) fn client_of(Model { krate, .. }: &Model) -> TokenStream {
+    quote!(#krate::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node)
 }
 
 pub(super) fn declares(

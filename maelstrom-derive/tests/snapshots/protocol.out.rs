@@ -428,7 +428,11 @@ impl<To: ::maelstrom::CallTarget> KvClient<'_, To> {
 pub trait KvClientMethods<
     'c,
     To: ::maelstrom::Recipients,
->: ::maelstrom::__private::protocol::ClientOf<'c, dyn Kv, To> {
+>: ::maelstrom::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
+        'c,
+        dyn Kv,
+        To,
+    > {
     /// Requests `get`.
     fn get(
         &self,
@@ -438,7 +442,7 @@ pub trait KvClientMethods<
         To: ::maelstrom::CallTarget,
     {
         KvClient::get(
-            &<Self as ::maelstrom::__private::protocol::ClientOf<
+            &<Self as ::maelstrom::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
                 'c,
                 dyn Kv,
                 To,
@@ -449,7 +453,7 @@ pub trait KvClientMethods<
     /// Sends `put`.
     fn put(&self, key: String, value: u64) {
         KvClient::put(
-            &<Self as ::maelstrom::__private::protocol::ClientOf<
+            &<Self as ::maelstrom::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
                 'c,
                 dyn Kv,
                 To,
@@ -464,8 +468,11 @@ pub trait KvClientMethods<
 impl<
     'c,
     To: ::maelstrom::Recipients,
-    S: ::maelstrom::__private::protocol::ClientOf<'c, dyn Kv, To>
-        + ?::core::marker::Sized,
+    S: ::maelstrom::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
+            'c,
+            dyn Kv,
+            To,
+        > + ?::core::marker::Sized,
 > KvClientMethods<'c, To> for S {}
 #[allow(
     missing_docs,

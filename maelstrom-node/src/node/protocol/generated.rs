@@ -4,7 +4,6 @@
 
 use serde::{Deserializer, de};
 
-pub use self::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node as ClientOf;
 use super::dispatch::Respond;
 use super::{Protocol, payload::text_of_body};
 pub use super::{

@@ -44,7 +44,8 @@ impl Store {
 
         // Neither is a change, and neither may hide one.
         first.counts.entry(1).or_default();
-        first.set = std::mem::take(&mut first.set);
+        // A new set has the same items in another order.
+        first.set = first.set.iter().copied().collect();
 
         match change {
             "pair" => first.pairs[0] = (0, 9),

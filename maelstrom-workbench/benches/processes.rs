@@ -92,7 +92,9 @@ fn program() -> PathBuf {
     argument.map_or_else(
         || {
             let own = env::current_exe().unwrap_or_default();
-            own.ancestors().nth(2).map_or_default(|directory| directory.join("1-echo"))
+
+            // Cargo builds a benchmark in `PROFILE/build/PACKAGE/HASH/out`.
+            own.ancestors().nth(5).map_or_default(|directory| directory.join("1-echo"))
         },
         PathBuf::from,
     )

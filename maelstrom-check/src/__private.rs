@@ -11,6 +11,7 @@ pub use crate::{
         availability::needs_all_operations,
         compact::{CompactCollect, CompactSort},
         evidence::anomaly_of,
+        model::outside_model_advice,
         receiver::{Receiver, check_receiver},
         result::{Cause, take_warnings},
         uncompared::{Refusal, UncomparedErrors},

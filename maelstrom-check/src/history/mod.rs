@@ -177,6 +177,27 @@ impl History {
         Ok(())
     }
 
+    /// Returns the history without some operations of clients. The other entries keep their indices.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_operations(&self, is_left_out: impl Fn(&Operation) -> bool) -> Self {
+        let mut rest = Self {
+            nodes: self.nodes.clone(),
+            senders: self.senders.clone(),
+            client_names: self.client_names.clone(),
+            ..Self::default()
+        };
+
+        for (position, entry) in self.entries().enumerate() {
+            let invocation = self.other_half(position).map_or(position, |other| other.min(position));
+
+            if entry.process == Process::Nemesis || !is_left_out(&self.operations[invocation]) {
+                rest.push(entry.into_owned()).expect("the order is the same");
+            }
+        }
+        rest
+    }
+
     /// Packs the value of the last entry, if it is a long list that a client has read.
     fn pack_last(&mut self) {
         let [earlier @ .., last] = self.operations.as_mut_slice() else { return };

@@ -61,6 +61,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
         runs,
         time_limit: options.search_time.map(Duration::from_secs),
         survives: plan.add_faults("--survives", options.survives.as_deref())?,
+        is_exploring: false,
     };
 
     plan.check_faults(if options.survives.is_some() { "--nemesis and --survives" } else { "--nemesis" })?;

@@ -77,7 +77,7 @@ const SEARCH: [Use; 3] = [Ignored, Used, Ignored];
 pub const OPTIONS: &[TestOption] = &[
     option(&[], &["--workload", "--bin"], ALL, Present),
     option(&["nodes"], &["--node-count", "--nodes-file", "--nodes", "--node"], ALL, Present),
-    option(&["config", "intercept", "load"], &[], ALL, Absent),
+    option(&["config", "intercept", "load", "setup"], &[], ALL, Absent),
     option(&["scenario"], &[], TIMED_OR_TYPED, Absent),
     option(&["concurrency", "clients_per_node"], &["--concurrency"], STRICTLY_TIMED, Present)
         .needs(Need::Load),
@@ -96,7 +96,7 @@ pub const OPTIONS: &[TestOption] = &[
     option(&["ordered_links"], &["--ordered-links"], ALL, Contrary),
     option(&[], &["--only-nodes"], ALL, Absent),
     option(&["consistency_models"], &["--consistency-models"], ALL, Present).needs(Need::Transactions),
-    option(&["independent_by"], &[], ALL, Absent).needs(Need::Model),
+    option(&["independent_by", "outside_model"], &[], ALL, Absent).needs(Need::Model),
     option(&["maelstrom_compat"], &["--maelstrom-compat"], ALL, Absent),
     option(&["allow", "journal"], &[], [Used, Used, Needless], Absent),
     option(&[], &["--simulate"], [Used, Needless, Needless], Absent),

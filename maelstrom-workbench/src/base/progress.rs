@@ -26,20 +26,11 @@ pub(crate) struct ProgressLines {
     due: Duration,
     /// The test that searches, if one does.
     test: Option<String>,
-    /// What each [`Searcher`] has said last.
-    parts: [Option<String>; 2],
-}
-
-/// Who has a part of the line. In `explore`, both take turns.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Searcher {
-    Runs,
-    ModelChecker,
 }
 
 impl ProgressLines {
     pub(crate) fn new(start: AwakeInstant) -> Self {
-        Self { start, due: FIRST_WAIT, test: current_test(), parts: Default::default() }
+        Self { start, due: FIRST_WAIT, test: current_test() }
     }
 
     /// Returns the time of the next line.
@@ -47,34 +38,22 @@ impl ProgressLines {
         self.start + self.due
     }
 
-    /// Keeps a searcher's part for the lines of the other.
-    pub(crate) fn note(&mut self, searcher: Searcher, part: String) {
-        self.parts[searcher as usize] = Some(part);
-    }
-
     /// Writes a line with what `describe` returns, if one is due.
-    pub(crate) fn show(&mut self, searcher: Searcher, describe: &dyn Fn() -> String) {
-        if let Some(line) = self.line_at(self.start.elapsed(), searcher, describe) {
+    pub(crate) fn show(&mut self, describe: &dyn Fn() -> String) {
+        if let Some(line) = self.line_at(self.start.elapsed(), describe) {
             write_to_terminal(&line);
             suggest_release();
         }
     }
 
-    fn line_at(
-        &mut self,
-        elapsed: Duration,
-        searcher: Searcher,
-        describe: &dyn Fn() -> String,
-    ) -> Option<String> {
+    fn line_at(&mut self, elapsed: Duration, describe: &dyn Fn() -> String) -> Option<String> {
         if elapsed < self.due {
             return None;
         }
         self.due = elapsed + elapsed.min(MAX_WAIT);
-        self.note(searcher, describe());
 
-        let parts: Vec<&str> = self.parts.iter().flatten().map(String::as_str).collect();
         let test = self.test.as_ref().map_or_default(|name| format!(" in `{name}`"));
-        Some(format!("searching{test} for {} s: {}", elapsed.as_secs(), parts.join("; ")))
+        Some(format!("searching{test} for {} s: {}", elapsed.as_secs(), describe()))
     }
 }
 
@@ -137,31 +116,11 @@ mod tests {
         let mut progress = ProgressLines { test, ..ProgressLines::new(AwakeInstant::now()) };
 
         let describe = || "7 states".to_owned();
-        let mut line_at = |seconds| {
-            Some((
-                seconds,
-                progress.line_at(Duration::from_secs(seconds), Searcher::ModelChecker, &describe)?,
-            ))
-        };
+        let mut line_at =
+            |seconds| Some((seconds, progress.line_at(Duration::from_secs(seconds), &describe)?));
         let (times, lines): (Vec<u64>, Vec<String>) = (0..120).filter_map(&mut line_at).unzip();
 
         assert_eq!(times, [3, 6, 12, 24, 48, 78, 108]);
         assert_eq!(lines[1], "searching in `counts` for 6 s: 7 states");
-    }
-
-    #[test]
-    fn runs_and_model_checks_share_one_line() {
-        let mut progress = ProgressLines { test: None, ..ProgressLines::new(AwakeInstant::now()) };
-        progress.note(Searcher::Runs, "8 runs".to_owned());
-
-        let mut line_at = |seconds, searcher, part: &str| {
-            progress.line_at(Duration::from_secs(seconds), searcher, &|| part.to_owned())
-        };
-        assert_eq!(
-            line_at(3, Searcher::ModelChecker, "7 states").unwrap(),
-            "searching for 3 s: 8 runs; 7 states"
-        );
-        assert_eq!(line_at(4, Searcher::Runs, "9 runs"), None);
-        assert_eq!(line_at(6, Searcher::Runs, "12 runs").unwrap(), "searching for 6 s: 12 runs; 7 states");
     }
 }

@@ -54,7 +54,7 @@ pub(crate) fn turning_point(
     times.extend(
         run.history.outline().operations().iter().map(|it| run.history_start + Duration::from_nanos(it.time)),
     );
-    times.retain(|time| *time >= run.history_start);
+    times.retain(|time| *time >= run.history_start.max(run.setup_end.time));
     times.compact_sort();
     times.dedup();
     let runs = runs.min(effort.runs).min(MAX_RUNS).checked_sub(1)?;

@@ -3,15 +3,22 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use super::{
-    Action, Address, StateSpace, TraceRecording, Transition, participant::describe_status,
-    state_space::RecoveryLog, violation::Violation,
+    Action, Address, StateSpace, TraceRecording, Transition,
+    messages::{Message, Role},
+    participant::describe_status,
+    state_space::RecoveryLog,
+    trace::Label,
+    violation::Violation,
 };
-use crate::harness::record::ToldTraceStep;
+use crate::harness::{checker::format::count, record::ToldTraceStep};
+
+/// The number of the last calls of a setup that are listed.
+const MAX_TOLD_CALLS: usize = 8;
 
 /// It grows along with the recording of a trace.
 pub(super) struct Commentary {
-    /// The statuses before the first step, if the nodes differ in them.
-    pub(super) start: Option<String>,
+    /// What precedes the first step: the calls of the setup, and the statuses if the nodes differ in them.
+    pub(super) start: Vec<String>,
     /// The handlers of timers, the replies and the new statuses in each step.
     pub(super) effects: Vec<Vec<String>>,
     /// The steps that matter in a recovery that has failed.
@@ -26,9 +33,9 @@ pub(super) struct Commentary {
 
 impl Commentary {
     /// Takes a recording that has no steps yet.
-    pub(super) fn new(recording: &TraceRecording) -> Self {
+    pub(super) fn new(space: &StateSpace, recording: &TraceRecording) -> Self {
         let mut commentary = Self {
-            start: None,
+            start: describe_setup(space),
             effects: Vec::new(),
             recovery: Vec::new(),
             told: Vec::new(),
@@ -39,10 +46,10 @@ impl Commentary {
 
         let first = commentary.statuses.values().next();
         if commentary.statuses.values().any(|status| Some(status) != first) {
-            commentary.start = statuses.map(|statuses| format!("at first {statuses}"));
+            commentary.start.extend(statuses.map(|statuses| format!("at first {statuses}")));
         }
 
-        let start = commentary.start.clone();
+        let start = commentary.start.iter().cloned();
         commentary.told.extend(start.map(|text| ToldTraceStep { time: recording.now(), node: None, text }));
         commentary
     }
@@ -109,4 +116,26 @@ impl Commentary {
             news.iter().map(|(node, status)| describe_status(node, status)).collect();
         (!described.is_empty()).then(|| described.join(" "))
     }
+}
+
+/// Returns a line for each of the last calls of the setup, with its reply.
+fn describe_setup(space: &StateSpace) -> Vec<String> {
+    let events = || space.setup_events.iter().map(|event| space.messages.get(*event));
+    let text = |message: &Message| {
+        let Label { kind, fields, .. } = message.label();
+        fields.as_ref().map_or_else(|| kind.clone(), |fields| format!("{kind} {fields}"))
+    };
+
+    let requests: Vec<&Message> = events().filter(|event| event.src.is_client()).collect();
+    let (earlier, last) = requests.split_at(requests.len().saturating_sub(MAX_TOLD_CALLS));
+    let of_earlier =
+        (!earlier.is_empty()).then(|| format!("the setup began with {}", count(earlier.len(), "call")));
+
+    let of_last = last.iter().map(|request| {
+        let reply = events().find(|event| event.role != Role::Timeout && event.is_reply_to(request));
+        let reply = reply.map_or_default(|reply| format!(", and got {}", text(reply)));
+
+        format!("the setup sent {} to {}{reply}", text(request), request.label().dest)
+    });
+    of_earlier.into_iter().chain(of_last).collect()
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 
 use super::scripts::ScriptKind;
+use maelstrom_check::__private::outside_model_advice;
+
 use crate::{
     Value,
     harness::{route::Route, workload::Op},
@@ -70,6 +72,8 @@ pub(crate) enum SearchLimit {
     },
     /// A check has failed before the end of the final phase, after this many operations at each node.
     FinalOperations(usize),
+    /// The setup has made more than this many calls.
+    SetupCalls(usize),
     /// A scenario has not ended in a recovery.
     WaitingScenario,
     /// A state has more actions than this.
@@ -111,10 +115,14 @@ impl fmt::Display for Doubt {
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
                 let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);
-                write!(out, "the model can't handle `{f}{fields}`: {reply}")
+                write!(out, "the model can't handle `{f}{fields}`: {reply}; {}", outside_model_advice(f))
             }
             Self::MissingKey { f, field } => {
-                write!(out, "`{f}` has no field `{field}`, by which operations are independent")
+                write!(
+                    out,
+                    "`{f}` has no field `{field}`, by which operations are independent; {}",
+                    outside_model_advice(f)
+                )
             }
             Self::NeverServed { f, error } => {
                 write!(
@@ -163,6 +171,12 @@ impl fmt::Display for SearchLimit {
         match self {
             Self::InFlight { limit, route } => {
                 write!(out, "more than {limit} messages are in flight, mostly {route}. Do they multiply?")
+            }
+            Self::SetupCalls(limit) => {
+                write!(
+                    out,
+                    "the setup makes more than {limit} calls. If it retries, let it sleep between them"
+                )
             }
             Self::Deliveries { limit, route } => {
                 let route = route.as_ref().map_or_default(|route| format!(", such as {route}"));

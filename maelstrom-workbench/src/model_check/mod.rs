@@ -15,7 +15,7 @@
 //! | [`messages`], [`prefix`] | the table of messages, and those that a timed run has left |
 //! | [`reductions`] | which states a search leaves out, and why that is sound |
 //! | [`scripts`], [`examples`], [`domain`] | the operations of clients |
-//! | [`doubt`], [`warning`] | why a search without a counterexample proves nothing, or little |
+//! | [`doubt`] | why a search without a counterexample proves nothing |
 //! | [`specification`], [`setup`] | what is checked: the model, nodes, clients and properties |
 //! | [`participant`], [`sessions`] | nodes, services and clients as functions of their inputs |
 //! | [`violation`], [`state`], [`recording`] | what can be wrong, a state and its actions, and a path as a `Run` |
@@ -23,7 +23,6 @@
 //! | [`state_space`] | the transitions between the cluster's states, and the checks in each |
 //! | [`commentary`] | what the text of a counterexample says besides its steps |
 //! | [`coverage`], [`result`] | what a search has covered, and its verdict |
-//! | [`timing`] | how a trace depends on the time that its messages take |
 //! | [`mod@replay`], [`debugger`] | follow a [`Trace`](crate::trace::Trace), or a person's steps |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
 //!
@@ -54,10 +53,8 @@ mod setup;
 mod specification;
 mod state;
 mod state_space;
-mod timing;
 pub(crate) mod trace;
 mod violation;
-mod warning;
 mod watch;
 
 pub use self::{
@@ -70,12 +67,9 @@ pub(crate) use self::{
     recording::TraceRecording,
     replay::replay,
     scripts::{Script, Scripts},
-    search::{Cutoff, Plan, check, check_briefly, check_until},
+    search::{Plan, check, check_briefly},
     setup::{HashState, Oracle, Setup, TestSpec},
     specification::Specification,
     state::{Action, Choice, State, Transition},
     state_space::{ImpossibleStep, RequestError, StateSpace},
-    timing::OrderTiming,
-    warning::SearchWarning,
-    watch::{Watch, Work},
 };

@@ -1,13 +1,8 @@
 //! Replaying a trace.
 
 use super::{
-    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, OrderTiming, Setup, State, StateSpace,
-    TraceRecording,
-    commentary::Commentary,
-    doubt::Doubt,
-    recording::missing_in_replay,
-    state_space::{FairTiming, RecoveryLog},
-    warning::SearchWarning::{Finding, LackOfEvidence},
+    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Setup, State, StateSpace, TraceRecording,
+    commentary::Commentary, doubt::Doubt, recording::missing_in_replay, state_space::RecoveryLog,
 };
 use crate::{
     base::input::Writes,
@@ -20,7 +15,6 @@ pub(crate) struct Replayed {
     /// The bounds and the version with which the trace has this result.
     pub(crate) bounds: Bounds,
     pub(crate) version: Version,
-    pub(crate) timing: OrderTiming,
     /// Whether a node drew random numbers or asked a service, which depends on the version.
     has_choices: bool,
 }
@@ -64,23 +58,18 @@ struct Replay {
     /// The steps that were made.
     steps: Vec<TraceStep>,
     commentary: Commentary,
-    timing: OrderTiming,
 }
 
 impl Replay {
     fn new(setup: Setup, trace: &Trace, version: Version) -> Self {
         let mut space = StateSpace::for_stepping(setup);
         space.rules.start_as(trace, version);
-        space.fair_timing = Some(FairTiming::default());
 
         let state = space.initial_state();
         let recording = space.begin_recording(&state);
-        let commentary = Commentary::new(&recording);
+        let commentary = Commentary::new(&space, &recording);
 
-        let mut timing = OrderTiming::default();
-        timing.add(&space, None, &state);
-
-        Self { space, state, recording, steps: Vec::new(), commentary, timing }
+        Self { space, state, recording, steps: Vec::new(), commentary }
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
@@ -109,9 +98,7 @@ impl Replay {
         };
         result.depth = self.steps.len();
 
-        let Self { mut space, state, recording, steps, commentary, mut timing } = self;
-        timing.has_read_clock = space.servers.has_observed(|node| node.has_read_clock);
-        timing.critical_latency = space.fair_timing.take().and_then(|fair| fair.critical_latency);
+        let Self { mut space, state, recording, steps, commentary } = self;
 
         let mut run = if result.doubt.is_none() {
             space.ended_run(recording, &state)
@@ -134,40 +121,30 @@ impl Replay {
             result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
         }
 
-        result.warnings = space.servers.take_warnings(false).into_iter().map(Finding).collect();
+        result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
             result.warnings.extend(space.servers.noticed_warnings(false));
-            result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, text)| Finding(text)));
-            result
-                .warnings
-                .extend(space.properties.hollow_warnings(&space.messages).into_iter().map(LackOfEvidence));
-            result
-                .warnings
-                .extend(space.clients.histories.uncompared_errors().into_iter().map(LackOfEvidence));
+            result.warnings.extend(space.verdicts.unanswered.warnings());
+            result.warnings.extend(space.properties.hollow_warnings(&space.messages));
+            result.warnings.extend(space.clients.histories.uncompared_errors());
         }
 
         let has_choices = space.rules.version == Version::V1
             || space.servers.has_observed(|node| node.has_drawn)
             || space.messages.iter().any(|message| message.dest == Address::Services);
-        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, timing, has_choices }
+        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices }
     }
 
     fn refused(self, at: ImpossibleStep) -> Replayed {
-        let Self { space, steps, timing, .. } = self;
+        let Self { space, steps, .. } = self;
         let mut result = Exploration::unsupported(space.setup.name(), at);
         result.depth = steps.len();
 
-        Replayed {
-            result,
-            bounds: space.setup.bounds,
-            version: space.rules.version,
-            timing,
-            has_choices: true,
-        }
+        Replayed { result, bounds: space.setup.bounds, version: space.rules.version, has_choices: true }
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        let Self { space, state, recording, steps, commentary, timing } = self;
+        let Self { space, state, recording, steps, commentary } = self;
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
@@ -193,15 +170,10 @@ impl Replay {
             }
 
             commentary.add_step(space, recording, &transition);
-            timing.add(space, Some(&transition), state);
             steps.push(transition.step);
             if transition.violation.is_some() {
                 return Ok(());
             }
-        }
-
-        if let Some(fair) = &mut space.fair_timing {
-            fair.hops_of_trace = timing.hops;
         }
 
         let mut log = RecoveryLog::default();

@@ -8,7 +8,6 @@ use super::{
     ids::NodeIndex,
     scripts::Scripts,
     specification::Specification,
-    watch::Work,
 };
 use crate::{
     base::{
@@ -23,13 +22,16 @@ use crate::{
     },
     model_check::trace::{Origin, Sample, WarmUp},
     timed::{
-        backend::{HandlerNames, Prefix},
+        backend::{HandlerNames, Prefix, Scenario},
         config::ClusterOptions,
     },
 };
 
 /// The default of [`Setup::max_running`].
 pub(super) const MAX_RUNNING: usize = 2_000;
+
+/// The client of a test's setup. The others keep the names that they have without one.
+pub(super) const SETUP_CLIENT: &str = "c1000";
 
 /// The default of [`Setup::audit_steps`].
 const AUDIT_STEPS: usize = 30_000;
@@ -46,7 +48,6 @@ pub(crate) struct TestSpec {
     pub(crate) load_domains: Arc<LoadDomains>,
     /// The longest time that a message takes, if that is bounded.
     pub(crate) max_transit: Option<Duration>,
-    pub(crate) work: Arc<Work>,
 }
 
 pub(crate) struct Setup {
@@ -67,6 +68,10 @@ pub(crate) struct Setup {
     pub(crate) oracle: Oracle,
     /// The field of calls for each of whose values the model has a state of its own.
     pub(crate) independent_by: Option<String>,
+    /// The types of the calls that the model does not get.
+    pub(crate) outside_model: Vec<String>,
+    /// The test's own setup, with which the warm-up begins. The first script then stands for its client.
+    pub(crate) setup_script: Option<Scenario>,
     pub(crate) properties: Vec<Property>,
     pub(crate) bounds: Bounds,
 }
@@ -96,14 +101,7 @@ impl TestSpec {
         config: ClusterOptions,
         checks: Options,
     ) -> Self {
-        Self {
-            workload,
-            config,
-            checks,
-            load_domains: Arc::default(),
-            max_transit: None,
-            work: Arc::default(),
-        }
+        Self { workload, config, checks, load_domains: Arc::default(), max_transit: None }
     }
 
     /// Checks that the cluster has the role that the bounds name.
@@ -171,6 +169,8 @@ impl Setup {
             scripts: vec![Scripts::default()],
             oracle,
             independent_by: None,
+            outside_model: Vec::new(),
+            setup_script: None,
             properties: Vec::new(),
             bounds,
         }
@@ -225,7 +225,8 @@ impl Setup {
     /// Returns the warm-up of a search. A trace names its own.
     pub(super) fn warm_up(&self) -> Option<WarmUp> {
         let time = self.bounds.after;
-        (!time.is_zero()).then_some(WarmUp { time, seed: self.test.config.seed })
+        (!time.is_zero() || self.setup_script.is_some())
+            .then_some(WarmUp { time, seed: self.test.config.seed })
     }
 
     /// Whether clients keep state between the requests of a workload.
@@ -251,7 +252,9 @@ impl Setup {
         let waiting = self.prefix.iter().flat_map(Prefix::waiting_clients);
         let first_unused = self.prefix.as_ref().map_or(0, |prefix| prefix.clients);
 
-        let names = waiting.chain((first_unused..).map(|number| format!("c{number}")));
+        let of_setup = self.setup_script.as_ref().map(|_| SETUP_CLIENT.to_owned());
+        let names =
+            of_setup.into_iter().chain(waiting).chain((first_unused..).map(|number| format!("c{number}")));
 
         // The senders of `init` come last, so that no request is sent in their names before all others are busy.
         let starting: Vec<String> = self.prefix.iter().flat_map(Prefix::senders_of_inits).collect();

@@ -21,6 +21,8 @@ const REPEATS: usize = 3;
 pub(crate) struct Specification {
     model: Box<dyn AnyModel>,
     independent_by: Option<String>,
+    /// The types of the requests that it does not get.
+    outside: Vec<String>,
     /// The meaning of each [`ModelState`].
     states: Vec<Objects>,
     state_ids: FastMap<Objects, ModelState>,
@@ -91,6 +93,7 @@ impl Specification {
         Self {
             model: Box::new(ModelNode::<M>::new()),
             independent_by: None,
+            outside: Vec::new(),
             states: vec![Objects::new()],
             state_ids: FastMap::from_iter([(Objects::new(), ModelState::default())]),
             steps: FastMap::default(),
@@ -105,6 +108,15 @@ impl Specification {
     /// Gives the model a state of its own for each value of a field.
     pub(crate) fn independent_by(self, field: Option<String>) -> Self {
         Self { independent_by: field, ..self }
+    }
+
+    /// Leaves out the requests of these types.
+    pub(crate) fn without(self, types: Vec<String>) -> Self {
+        Self { outside: types, ..self }
+    }
+
+    pub(super) fn is_outside(&self, request: MessageId, messages: &Messages) -> bool {
+        self.outside.iter().any(|f| f == messages.get(request).function())
     }
 
     pub(super) fn apply(&mut self, state: ModelState, request: MessageId, messages: &Messages) -> ModelStep {

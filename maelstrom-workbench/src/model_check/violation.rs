@@ -36,6 +36,7 @@ impl Defect {
         match self {
             Self::Participant(failure, _) => match &**failure {
                 Failure::Engine(failure) => ProblemKind::of_failure(failure, &failure.to_string()),
+                Failure::SetupFailed(text) => ProblemKind::ScenarioFailure(Gist::of(text)),
                 other => ProblemKind::NodeFailure(Gist::of(&other.to_string())),
             },
             Self::Property(violation) => violation.kind(),

@@ -1,21 +1,16 @@
-//! The deadline, the progress and the work of a model check.
+//! The deadline and the progress of a model check.
 
 use std::{
     cell::Cell,
     sync::{
         Arc, Mutex, PoisonError,
-        atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed},
+        atomic::{AtomicUsize, Ordering::Relaxed},
     },
     time::Duration,
 };
 
 use crate::{
-    base::{
-        clock::AwakeInstant,
-        deadline::Deadline,
-        progress::{ProgressLines, Searcher},
-        signals::is_interrupted,
-    },
+    base::{clock::AwakeInstant, deadline::Deadline, progress::ProgressLines, signals::is_interrupted},
     harness::checker::format::count,
 };
 
@@ -35,31 +30,11 @@ pub(crate) struct Watch {
     counters: Arc<SearchCounters>,
 }
 
-/// The work of a model check, which is the same on every machine.
-#[derive(Debug, Default)]
-pub(crate) struct Work(AtomicU64);
-
 struct SearchCounters {
-    lines: Arc<Mutex<ProgressLines>>,
+    lines: Mutex<ProgressLines>,
     /// In all passes together.
     states: AtomicUsize,
     walks: AtomicUsize,
-}
-
-impl Work {
-    /// A step that runs a node costs about this many steps of a timed run, with its fingerprint. So many lookups cost one.
-    const STEPS_PER_EXECUTION: usize = 3;
-    const LOOKUPS_PER_STEP: usize = 8;
-
-    /// Returns the number of steps of a timed run that take about as long.
-    pub(crate) fn steps(&self) -> u64 {
-        self.0.load(Relaxed)
-    }
-
-    pub(super) fn add(&self, executed_steps: usize, lookups: usize) {
-        let steps = executed_steps * Self::STEPS_PER_EXECUTION + lookups / Self::LOOKUPS_PER_STEP;
-        self.0.fetch_add(steps as u64, Relaxed);
-    }
 }
 
 impl Watch {
@@ -69,7 +44,8 @@ impl Watch {
         let own_part = limit.map(|limit| limit.saturating_sub(limit / RESERVE_DIVISOR));
         let deadline = own_part.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
 
-        let counters = SearchCounters::new(Arc::new(Mutex::new(ProgressLines::new(start))));
+        let lines = Mutex::new(ProgressLines::new(start));
+        let counters = Arc::new(SearchCounters { lines, states: 0.into(), walks: 0.into() });
 
         Self { deadline: Some(deadline), end_of_limit, quiet_until: Cell::new(start), counters }
     }
@@ -83,19 +59,6 @@ impl Watch {
     pub(super) fn in_reserve(self) -> Self {
         let deadline = self.end_of_limit.unwrap_or_else(|| Deadline::by_default(BUDGET / RESERVE_DIVISOR));
         Self { deadline: Some(deadline), ..self }
-    }
-
-    /// Returns the watch for checks that share the `lines` of a randomized search.
-    pub(crate) fn beside_runs(lines: Arc<Mutex<ProgressLines>>, deadline: Option<Deadline>) -> Self {
-        let counters = SearchCounters::new(lines);
-
-        Self { deadline, end_of_limit: deadline, quiet_until: Cell::new(AwakeInstant::now()), counters }
-    }
-
-    /// Leaves its counts in the lines that the runs go on to show.
-    pub(crate) fn note_progress(&self) {
-        let mut lines = self.counters.lines.lock().unwrap_or_else(PoisonError::into_inner);
-        lines.note(Searcher::ModelChecker, self.counters.describe());
     }
 
     pub(super) fn add_states(&self, states: usize) {
@@ -120,16 +83,12 @@ impl Watch {
     fn show_progress(&self) {
         let mut lines = self.counters.lines.lock().unwrap_or_else(PoisonError::into_inner);
 
-        lines.show(Searcher::ModelChecker, &|| self.counters.describe());
+        lines.show(&|| self.counters.describe());
         self.quiet_until.set(lines.due());
     }
 }
 
 impl SearchCounters {
-    fn new(lines: Arc<Mutex<ProgressLines>>) -> Arc<Self> {
-        Arc::new(Self { lines, states: 0.into(), walks: 0.into() })
-    }
-
     fn describe(&self) -> String {
         let (states, walks) = (self.states.load(Relaxed), self.walks.load(Relaxed));
         format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))

@@ -224,6 +224,7 @@ impl Program {
                     until,
                     has_own_clients: false,
                     fits_faults: false,
+                    kills_take_turns: false,
                 };
 
                 let mut trace = Trace::starting_at(Some(origin));

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::driver_api::{CheckedRules, PanicSites};
+use maelstrom::driver_api::{CheckedRules, Messages, PanicSites};
 use maelstrom_check::WORKLOAD_CHECKERS;
 
 use super::{
@@ -43,12 +43,15 @@ use crate::{
 pub(super) struct TestDefinition {
     pub(super) operations: Operations,
     pub(super) scripts: Vec<Scenario>,
+    /// All its [setups](super::Simulation::setup), one after the other.
+    pub(super) setup_script: Option<Scenario>,
     /// The loads in the node's types.
     pub(super) loads: Vec<Draw>,
     pub(super) derivation: Derivation,
     pub(super) properties: Vec<DeclaredProperty>,
     /// Creates the model for the model checker.
     pub(super) specification: Option<fn() -> Specification>,
+    pub(super) messages_of_model: Option<&'static Messages>,
     pub(super) fingerprint: Option<HashState>,
     /// The types that it covers, with their names.
     pub(super) fingerprinted: Vec<(TypeId, &'static str)>,
@@ -97,10 +100,12 @@ impl TestDefinition {
         Self {
             operations,
             scripts: Vec::new(),
+            setup_script: None,
             loads: Vec::new(),
             derivation: Derivation::default(),
             properties: Vec::new(),
             specification: None,
+            messages_of_model: None,
             fingerprint: None,
             fingerprinted: Vec::new(),
             lookups: Arc::default(),
@@ -170,9 +175,19 @@ impl TestDefinition {
         self.activity.as_ref()?.is_idle().then_some(cause)
     }
 
-    /// Whether there are scenarios beside a workload, whose checker would not know their calls.
+    /// Whether it has a scenario or a setup.
+    pub(super) fn has_scripts(&self) -> bool {
+        !self.scripts.is_empty() || self.setup_script.is_some()
+    }
+
+    /// Whether each node has one more worker, whose operations are the calls of those.
+    pub(super) fn has_scripted_workers(&self) -> bool {
+        self.has_scripts() && !self.has_administration()
+    }
+
+    /// Whether they run beside a workload, whose checker would not know their calls.
     pub(super) fn has_administration(&self) -> bool {
-        !self.scripts.is_empty() && matches!(self.operations, Operations::Workload(_))
+        self.has_scripts() && matches!(self.operations, Operations::Workload(_))
     }
 }
 

@@ -40,6 +40,7 @@ impl TestDefinition {
             (versions.len() > 1, "several versions"),
             (self.roles.embedded().is_some() || self.roles.interception.is_some(), "tokio or `intercept`"),
             (!self.loads.is_empty() || !self.scripts.is_empty(), "a load or a scenario of its own"),
+            (self.setup_script.is_some(), "a setup"),
             (self.config.schedule.is_some(), "a schedule"),
         ];
         obstacles.into_iter().find_map(|(applies, obstacle)| applies.then_some(obstacle))

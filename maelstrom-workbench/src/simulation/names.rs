@@ -10,7 +10,7 @@ use maelstrom::driver_api::Messages;
 use super::{Operations, TestDefinition};
 use crate::{
     harness::record::{ProblemKind, Run},
-    model_check::{Exploration, SearchWarning},
+    model_check::Exploration,
 };
 
 /// The names that properties have looked for, in one run or one model check.
@@ -45,11 +45,9 @@ impl Lookups {
 
     /// Whether an operation of this name could succeed.
     pub(super) fn may_be_operation(&self, name: &str) -> bool {
-        let handles = |node: &&Messages| {
-            node.has_fallback
-                || node.handled.iter().any(|handled| handled.message.kind == name)
-                || node.part_for(name).is_some()
-        };
+        let handles =
+            |node: &&Messages| node.has_fallback || node.handles(name) || node.part_for(name).is_some();
+
         self.handled.as_ref().is_none_or(|nodes| nodes.iter().any(handles))
     }
 
@@ -96,7 +94,7 @@ impl TestDefinition {
             }
         }
 
-        result.warnings.extend(warnings.into_iter().map(SearchWarning::LackOfEvidence));
+        result.warnings.extend(warnings);
         result
     }
 }

@@ -29,12 +29,8 @@ impl TestDefinition {
         }
 
         let mut others = self.clone();
-        others.remove_liveness_property(name);
+        others.properties.retain(|property| property.when != When::Eventually || property.name != *name);
         others.with_fair_liveness(check).without_liveness_property(name)
-    }
-
-    pub(super) fn remove_liveness_property(&mut self, name: &str) {
-        self.properties.retain(|property| property.when != When::Eventually || *property.name != *name);
     }
 
     /// Whether this property alone fails without the steps of a counterexample. Replicas never need an operation to converge.

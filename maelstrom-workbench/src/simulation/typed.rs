@@ -1,6 +1,6 @@
 //! Tests in the node's own types: models, random loads and scenarios.
 
-use std::sync::Arc;
+use std::{rc::Rc, sync::Arc};
 
 use maelstrom::{Node, NodeId};
 
@@ -17,7 +17,7 @@ use crate::{
         workload::{CheckModel, Typed},
     },
     model_check::Specification,
-    timed::backend::{Scenario, ScenarioError},
+    timed::backend::{Scenario, ScenarioControls, ScenarioError},
 };
 
 impl<N: Node> Simulation<N> {
@@ -40,6 +40,7 @@ impl<N: Node> Simulation<N> {
     pub fn model<M: Model>() -> Self {
         let mut simulation = Self::typed(Some(check_model::<M>));
         simulation.test.specification = Some(Specification::new::<M>);
+        simulation.test.messages_of_model = Some(M::MESSAGES);
         simulation
     }
 
@@ -50,9 +51,7 @@ impl<N: Node> Simulation<N> {
 
     fn typed(model: Option<CheckModel>) -> Self {
         let name = N::MESSAGES.wrapped.map_or_else(short_type_name::<N>, |service| service.name);
-        let typed = Typed { name, model, independent_by: None, load: None };
-
-        Self::with_operations(Operations::Typed(typed))
+        Self::with_operations(Operations::Typed(Typed::new(name, model)))
     }
 
     /// Declares that operations with different values of this field do not affect each other, such as those on
@@ -61,6 +60,20 @@ impl<N: Node> Simulation<N> {
     #[track_caller]
     pub fn independent_by(mut self, field: &str) -> Self {
         self.test.set("independent_by").typed_mut().independent_by = Some(field.to_owned());
+        self
+    }
+
+    /// Declares that requests of these types, such as `join`, change nothing that the model specifies. They need no handler in the model
+    /// and no [key](Self::independent_by), and their replies are not checked. Any other request that the model lacks makes the verdict unknown.
+    ///
+    /// # Panics
+    /// The test panics when it runs, if no node handles one of these types, or if the model does.
+    #[must_use]
+    #[track_caller]
+    pub fn outside_model<'t>(mut self, types: impl IntoIterator<Item = &'t str>) -> Self {
+        let typed = self.test.set("outside_model").typed_mut();
+
+        typed.outside_model.extend(types.into_iter().map(str::to_owned));
         self
     }
 
@@ -104,6 +117,9 @@ impl<N: Node> Simulation<N> {
     /// In a test with a [workload](Self::new), a scenario is for administrative requests, such as `add_node`, which are not part of the
     /// history.
     ///
+    /// A scenario runs at the same time as the load and the faults. For calls that have to come before those, use [`setup`](Self::setup).
+    /// A [search](Self::find) adds its delays once all scenarios have ended.
+    ///
     /// An error that `?` passes on, or a panic, makes the run invalid. The failure names the source line, and the time.
     ///
     /// ```
@@ -138,17 +154,90 @@ impl<N: Node> Simulation<N> {
         mut self,
         scenario: impl AsyncFn(TestCluster<N>) -> Result<(), ScenarioError> + Send + Sync + 'static,
     ) -> Self {
-        let scenario = Arc::new(scenario);
-        let script: Scenario = Arc::new(move |controls| {
-            let scenario = Arc::clone(&scenario);
-            Box::pin(async move { scenario(TestCluster::new(controls)).await })
+        self.test.set("scenario").scripts.push(script_of(scenario));
+        self
+    }
+
+    /// Adds a setup: an async function that prepares the cluster, such as by telling a controller of its groups. It runs before the load,
+    /// the scenarios and the faults, with the test's own latency. The [time limit](Self::time_limit) and the times of a
+    /// [schedule](Self::schedule) count from its end. Several setups run one after the other.
+    ///
+    /// ```
+    #[doc = include_str!("register.txt")]
+    /// Simulation::<Register>::model::<Model>()
+    ///     .setup(async |cluster| Ok(cluster.client("n0").write(7).await?))
+    ///     .load(|register, _| register.read().into())
+    ///     .run()
+    ///     .assert_valid();
+    /// ```
+    ///
+    /// It calls nodes as a [scenario](Self::scenario) does, and may sleep and retry. The model gets its operations, but their success
+    /// is no evidence that the nodes serve the load. The run is invalid if the setup returns an error, panics, or causes a fault. So it is if
+    /// the setup takes longer than both a minute and the time limit.
+    ///
+    /// [`every_order`](Self::every_order) runs the setup in one order, with at most 1,000 calls, and tries all orders from there.
+    ///
+    /// In a test with a [workload](Self::new), the calls of a setup are not part of the history, and `every_order` panics. A
+    /// [derived test](Self::derived) with a setup has no guided phase.
+    #[must_use]
+    pub fn setup(
+        mut self,
+        setup: impl AsyncFn(TestCluster<N>) -> Result<(), ScenarioError> + Send + Sync + 'static,
+    ) -> Self {
+        let earlier = self.test.setup_script.take();
+        let script = script_of(setup);
+
+        self.test.set("setup").setup_script = Some(match earlier {
+            Some(earlier) => in_turn(earlier, script),
+            None => script,
         });
-        self.test.set("scenario").scripts.push(script);
         self
     }
 }
 
+fn script_of<N: Node>(
+    script: impl AsyncFn(TestCluster<N>) -> Result<(), ScenarioError> + Send + Sync + 'static,
+) -> Scenario {
+    let script = Arc::new(script);
+
+    Arc::new(move |controls| {
+        let script = Arc::clone(&script);
+        Box::pin(async move { script(TestCluster::new(controls)).await })
+    })
+}
+
+fn in_turn(first: Scenario, second: Scenario) -> Scenario {
+    Arc::new(move |controls| {
+        let first =
+            first(ScenarioControls { ctx: controls.ctx.detached(), faults: Rc::clone(&controls.faults) });
+        let second = second(controls);
+
+        Box::pin(async move {
+            first.await?;
+            second.await
+        })
+    })
+}
+
 impl TestDefinition {
+    /// A misspelt name would leave nothing out, and one that the model handles would hide wrong replies.
+    #[track_caller]
+    pub(super) fn check_outside_model(&self) {
+        let Operations::Typed(typed) = &self.operations else { return };
+        let of_nodes = self.with_new_lookups().lookups;
+
+        for name in &typed.outside_model {
+            assert!(
+                of_nodes.may_be_operation(name),
+                "`outside_model` names `{name}`, but no node handles that"
+            );
+            assert!(
+                self.messages_of_model.is_none_or(|model| !model.handles(name)),
+                "`outside_model` names `{name}`, but the model handles that: remove the name or the handler"
+            );
+        }
+    }
+
     #[track_caller]
     fn add_load(&mut self, draw: Draw) {
         self.loads.push(draw);

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use super::strategy::{STRAGGLERS, Steering};
+use super::strategy::Steering;
 use crate::{
     base::layout::Layout,
     harness::{
@@ -48,6 +48,9 @@ pub struct ClusterOptions {
     pub layout: Layout,
     /// The number of clients.
     pub concurrency: usize,
+    /// Whether the test has left that number open, so that a search may give each node a second client.
+    #[doc(hidden)]
+    pub may_add_clients: bool,
     /// The number of operations per second of all clients together. If it is zero, there are only final operations.
     pub rate: f64,
     /// The length of the main phase.
@@ -79,6 +82,9 @@ pub struct ClusterOptions {
     pub schedule: Option<Arc<Schedule>>,
     /// Whether the backend runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
     pub scenario: bool,
+    /// Set if the backend runs a setup before the main phase. That has the clients of a scenario.
+    #[doc(hidden)]
+    pub setup: Option<SetupOptions>,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
     /// The limits at which a run ends as invalid.
@@ -104,11 +110,21 @@ pub struct ClusterOptions {
     pub saved_rules: SavedRules,
 }
 
+/// The options of a test's setup. No search or shrinking changes them.
+#[derive(Clone, Copy, Debug)]
+pub struct SetupOptions {
+    /// The mean latency.
+    pub(crate) latency: Duration,
+    pub(crate) time_limit: Duration,
+}
+
 /// What a search adds to a run, besides choosing its seed, load, latency and faults.
 #[derive(Clone, Debug, Default)]
 pub struct Variation {
     /// The strategy that causes further faults in reaction to the run.
     pub steering: Option<Steering>,
+    /// The test's own faults, if they recur until its scenarios have ended. Only then do the run's faults and its strategy begin.
+    pub during_scenarios: Option<Vec<Nemesis>>,
     /// Whether the search has chosen the mean latency, so that the run's schedule has to bring it along.
     pub has_varied_latency: bool,
     /// The test's own rate, if the search has chosen the rate of this run.
@@ -145,6 +161,8 @@ pub struct SavedRules {
     pub clients: bool,
     /// Faults are not fitted to a short run. The strategies of a search have this rule too.
     pub faults: bool,
+    /// Of kills that are due together the first declared goes first, and messages can be later than a kill waits for.
+    pub kills: bool,
 }
 
 /// The behaviours in which saved runs, and those like Maelstrom's, differ from others. [`ClusterOptions::rules`] decides them all.
@@ -160,6 +178,8 @@ pub(crate) struct RunRules {
     pub(crate) recovers_by_default: bool,
     /// Whether the first steps of faults are fitted to a short run.
     pub(crate) fits_faults: bool,
+    /// Whether a kill or a change of a node waits for those that were due earlier, and for all late messages.
+    pub(crate) kills_take_turns: bool,
 }
 
 /// The limits at which a run ends as invalid, since its nodes send messages without end.
@@ -169,6 +189,21 @@ pub struct RunLimits {
     pub messages: u64,
     /// The maximum size of the messages in flight and the journal together, in bytes.
     pub bytes: u64,
+}
+
+impl SetupOptions {
+    /// A short test does not make its cluster start any sooner.
+    const MIN_TIME_LIMIT: Duration = Duration::from_secs(60);
+
+    /// Takes the options as the test has given them.
+    pub(crate) fn of(given: &ClusterOptions) -> Self {
+        Self { latency: given.latency.mean, time_limit: given.time_limit.max(Self::MIN_TIME_LIMIT) }
+    }
+
+    /// Says that the setup has reached its time limit.
+    pub(crate) fn describe_timeout(self) -> String {
+        format!("the setup did not end within {:?}", self.time_limit)
+    }
 }
 
 impl RunLimits {
@@ -190,6 +225,7 @@ impl ClusterOptions {
         let nodes: Vec<String> = nodes.into_iter().map(Into::into).collect();
         Self {
             concurrency: nodes.len(),
+            may_add_clients: false,
             nodes,
             layout: Layout::default(),
             rate: 5.0,
@@ -205,6 +241,7 @@ impl ClusterOptions {
             seed: 0,
             schedule: None,
             scenario: false,
+            setup: None,
             recovers: false,
             limits: RunLimits::default(),
             compat: false,
@@ -225,10 +262,16 @@ impl ClusterOptions {
         RunRules {
             delays_first_messages: is_like_maelstrom,
             replaces_client_after_info: is_like_maelstrom,
-            scenarios_share_client: self.saved_rules.clients,
+            scenarios_share_client: self.saved_rules.clients && self.setup.is_none(),
             recovers_by_default: !self.compat && !self.saved_rules.clients,
             fits_faults: !self.compat && !self.saved_rules.faults,
+            kills_take_turns: !self.saved_rules.kills,
         }
+    }
+
+    /// Whether a scenario or a setup calls nodes.
+    pub(crate) fn has_scripts(&self) -> bool {
+        self.scenario || self.setup.is_some()
     }
 
     /// Returns the same configuration, with or without a journal.
@@ -240,7 +283,8 @@ impl ClusterOptions {
     /// Returns the recurring faults, and those that a strategy may cause.
     #[doc(hidden)]
     pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
-        self.nemeses.iter().chain(self.variation.steering.iter().flat_map(|steering| &steering.faults))
+        let steered = self.variation.steering.iter().flat_map(|steering| &steering.faults);
+        self.variation.during_scenarios.iter().flatten().chain(&self.nemeses).chain(steered)
     }
 
     /// Whether its nemeses or its schedule let time jump.
@@ -263,7 +307,7 @@ impl ClusterOptions {
     /// Returns the opening of one of its faults.
     pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
         // After a kill at the very beginning, most of a short run would be a recovery without late messages.
-        let is_short = self.variation.steering.as_ref().is_some_and(|it| it.strategy == STRAGGLERS);
+        let is_short = self.variation.steering.as_ref().is_some_and(|it| it.strategy.makes_messages_late());
         if is_short && nemesis.kind == FaultKind::Kill && self.tolerance().calm_recovery().is_some() {
             return Opening::from([Duration::ZERO..self.time_limit / 2]);
         }
@@ -279,10 +323,23 @@ impl ClusterOptions {
         self.nemeses.iter().any(|nemesis| !self.opening(nemesis).is_empty())
     }
 
+    /// Whether it matters that its [kills take turns](RunRules::kills_take_turns).
+    pub(crate) fn has_waiting_kills(&self) -> bool {
+        let have_rivals =
+            |faults: &Vec<Nemesis>| faults.iter().filter(|fault| fault.takes_nodes_down()).count() > 1;
+        let awaits_messages =
+            self.variation.steering.as_ref().is_some_and(|it| it.awaited_lateness.is_some());
+
+        awaits_messages || self.variation.during_scenarios.iter().chain([&self.nemeses]).any(have_rivals)
+    }
+
     /// Returns the faults and the load that the test allows.
     pub(crate) fn tolerance(&self) -> Tolerance {
         let faults = self.all_faults().chain(&self.experiment.replayed_faults);
-        Tolerance::new(faults.copied().collect(), self.rate, self.time_limit)
+        let mut tolerance = Tolerance::new(faults.copied().collect(), self.rate, self.time_limit);
+
+        tolerance.adds_overtaking = self.variation.steering.as_ref().is_some_and(|it| it.adds_overtaking);
+        tolerance
     }
 
     /// Whether it has faults that only a search can ask for.
@@ -301,7 +358,7 @@ impl ClusterOptions {
             nodes: schedule.nodes.clone(),
             concurrency: schedule.concurrency,
             nemeses: Vec::new(),
-            variation: Variation { steering: None, ..self.variation.clone() },
+            variation: Variation { steering: None, during_scenarios: None, ..self.variation.clone() },
             experiment: Experiment { replayed_faults, ..self.experiment.clone() },
             schedule: Some(Arc::new(schedule)),
             ..self.clone()

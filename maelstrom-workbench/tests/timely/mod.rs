@@ -1,4 +1,4 @@
-//! `explore` fails no correct design, although a model check knows no times.
+//! `explore` fails no correct design.
 //!
 //! `setting` draws what a test declares, each of the `designs` is correct for any delay that its setting allows, and `protocol` joins the two.
 //!
@@ -23,11 +23,10 @@ const RUNS_OF_FIND: u64 = 1_000;
 const MAX_PRINTED_FAILURES: usize = 8;
 
 const VALID: &str = "outcome: valid";
-const MODEL_CHECKED: &str = "outcome: model checked";
-const EXCUSED_ORDER: &str = "outcome: an order fails, but does not count";
+const WITH_FREEDOMS: &str = "outcome: passed runs of `overtaking`";
 
 /// The least percentage of the protocols for each outcome. With fewer, a pass would show little.
-const MIN_SHARES: [(&str, u64); 3] = [(VALID, 90), (MODEL_CHECKED, 40), (EXCUSED_ORDER, 5)];
+const MIN_SHARES: [(&str, u64); 2] = [(VALID, 90), (WITH_FREEDOMS, 60)];
 
 #[derive(Default)]
 struct Results {
@@ -100,13 +99,9 @@ fn is_invalid(report: &Report) -> bool {
 }
 
 fn outcomes(report: &Report) -> Vec<&'static str> {
-    // A report has no method for its model checks. If these names change, the shares fall to zero and fail the test.
-    let text = format!("{report:?}");
-    let outcomes = [
-        (VALID, report.verdict() == Verdict::Valid),
-        (MODEL_CHECKED, text.contains("checks: [Check {")),
-        (EXCUSED_ORDER, text.contains("objection: Some(")),
-    ];
+    let coverage = report.coverage().map_or_default(ToString::to_string);
+    let outcomes =
+        [(VALID, report.verdict() == Verdict::Valid), (WITH_FREEDOMS, coverage.contains(" overtaking"))];
 
     outcomes.into_iter().filter_map(|(outcome, applies)| applies.then_some(outcome)).collect()
 }

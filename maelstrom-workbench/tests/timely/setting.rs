@@ -1,10 +1,10 @@
 //! What a test declares, drawn within what its design needs.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use maelstrom::{Node, NodeId};
 use maelstrom_workbench::{
-    AnyCall, ClusterView, Simulation,
+    AnyCall, ClusterView, Simulation, TestCluster,
     nemesis::{FaultKind, LinkFaultKind, Nemesis},
     network::Distribution,
     random::{Stream, Streams},
@@ -29,7 +29,7 @@ const TIME_FOR_CALLS: Duration = Duration::from_secs(25);
 
 type Feature = (&'static str, fn(&Setting) -> bool);
 
-pub(super) const FEATURES: [Feature; 15] = [
+pub(super) const FEATURES: [Feature; 17] = [
     ("latency: none", |setting| setting.latency.is_zero()),
     ("latency: constant", |setting| setting.has_latency(Distribution::Constant)),
     ("latency: uniform", |setting| setting.has_latency(Distribution::Uniform)),
@@ -37,8 +37,10 @@ pub(super) const FEATURES: [Feature; 15] = [
     ("delays: any", |setting| matches!(setting.delays, Delays::Any)),
     ("delays: max_delay", |setting| matches!(setting.delays, Delays::AtMost(_))),
     ("delays: own holds", |setting| matches!(setting.delays, Delays::OwnHolds(_))),
-    ("clients: a load", |setting| setting.scenario.is_none()),
-    ("clients: a scenario", |setting| setting.scenario.is_some()),
+    ("clients: a load", |setting| setting.clients == Clients::Load),
+    ("clients: a scenario", |setting| setting.clients == Clients::Scenario),
+    ("clients: a scenario beside a load", |setting| setting.clients == Clients::Both),
+    ("clients: a setup", |setting| setting.has_setup),
     ("faults: none", |setting| setting.faults().is_empty()),
     ("faults: injected", |setting| !setting.faults().is_empty() && setting.injects_faults),
     ("faults: survived", |setting| !setting.faults().is_empty() && !setting.injects_faults),
@@ -73,7 +75,14 @@ enum Delays {
     OwnHolds(Duration),
 }
 
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Clients {
+    Load,
+    Scenario,
+    Both,
+}
+
+#[derive(Clone, Debug)]
 pub(super) struct Setting {
     /// For the designs that work with either two or three.
     pub(super) nodes: usize,
@@ -90,8 +99,10 @@ pub(super) struct Setting {
     injects_faults: bool,
     /// The test declares kills, which no design has to survive, and assumes that they spare the design's nodes.
     assumes_no_kill: bool,
-    /// The seed of a scenario that takes the place of the load.
-    scenario: Option<u64>,
+    clients: Clients,
+    has_setup: bool,
+    /// For the calls of the setup and the scenario.
+    seed: u64,
 }
 
 #[derive(Debug, Default, Hash)]
@@ -123,7 +134,12 @@ impl Setting {
             bystander_fault: (random.below(3) == 0).then(|| one_of(random, &bystander_faults)),
             injects_faults: random.coin(),
             assumes_no_kill: random.below(5) == 0,
-            scenario: (random.below(5) == 0).then(|| random.below(1 << 32)),
+            clients: one_of(
+                random,
+                &[Clients::Load, Clients::Load, Clients::Load, Clients::Scenario, Clients::Both],
+            ),
+            has_setup: random.below(4) == 0,
+            seed: random.below(1 << 32),
         }
     }
 
@@ -147,6 +163,12 @@ impl Setting {
         transit
     }
 
+    /// Returns the setting for a design whose clients must not overlap at a node.
+    pub(super) fn without_rival_scenario(&self) -> Self {
+        let clients = if self.clients == Clients::Both { Clients::Load } else { self.clients };
+        Self { clients, ..self.clone() }
+    }
+
     /// Completes a design's test, with clients that make the given call.
     pub(super) fn complete<N: Node, C: IntoFuture + Into<AnyCall>>(
         &self,
@@ -163,24 +185,30 @@ impl Setting {
         test: Simulation<N>,
         call: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> C + Send + Sync + 'static,
     ) -> Box<dyn Test> {
-        let test = self.declare(test);
-        let Some(seed) = self.scenario else {
-            return Box::new(test.time_limit(time).load(move |node, random| call(node, random).into()));
-        };
+        let (call, seed) = (Arc::new(call), self.seed);
+        let mut test = self.declare(test).time_limit(time);
 
-        Box::new(test.time_limit(time + TIME_FOR_CALLS).scenario(async move |cluster| {
-            let mut random = Streams::new(seed).stream("scenario");
-            let nodes: Vec<_> = cluster.nodes().iter().filter(|node| node.starts_with('n')).collect();
+        if self.has_setup {
+            let call = Arc::clone(&call);
+            test = test.setup(async move |cluster| {
+                make_calls(&cluster, &*call, Streams::new(seed).stream("setup")).await;
+                Ok(())
+            });
+        }
+        if self.clients != Clients::Load {
+            let call = Arc::clone(&call);
+            let rest = if self.clients == Clients::Scenario { time } else { Duration::ZERO };
 
-            for _ in 0..CALLS_OF_SCENARIO {
-                let node = one_of(&mut random, &nodes);
-
-                // A fault may fail a call. The properties and the model judge what follows.
-                let _ = call(cluster.client(node), &mut random).await;
-            }
-            cluster.sleep(time).await;
-            Ok(())
-        }))
+            test = test.time_limit(time + TIME_FOR_CALLS).scenario(async move |cluster| {
+                make_calls(&cluster, &*call, Streams::new(seed).stream("scenario")).await;
+                cluster.sleep(rest).await;
+                Ok(())
+            });
+        }
+        if self.clients != Clients::Scenario {
+            test = test.load(move |node, random| call(node, random).into());
+        }
+        Box::new(test)
     }
 
     /// Adds everything but the clients.
@@ -214,6 +242,21 @@ impl Setting {
 
     fn has_latency(&self, distribution: Distribution) -> bool {
         !self.latency.is_zero() && self.distribution == distribution
+    }
+}
+
+async fn make_calls<N: Node, C: IntoFuture>(
+    cluster: &TestCluster<N>,
+    call: &impl Fn(N::Client<'_, NodeId>, &mut Stream) -> C,
+    mut random: Stream,
+) {
+    let nodes: Vec<_> = cluster.nodes().iter().filter(|node| node.starts_with('n')).collect();
+
+    for _ in 0..CALLS_OF_SCENARIO {
+        let node = one_of(&mut random, &nodes);
+
+        // A fault may fail a call. The properties and the model judge what follows.
+        let _ = call(cluster.client(node), &mut random).await;
     }
 }
 

@@ -144,7 +144,7 @@ impl Case {
     }
 
     fn check_right_when_explored(&self) {
-        let report = self.right.search_in_both_ways(RUNS_OF_EXPLORING);
+        let report = self.right.search_with_freedoms(RUNS_OF_EXPLORING);
         let run = &report.runs()[0];
 
         self.check_not_invalid(Rule::RightWhenExplored, run, &run.schedule);

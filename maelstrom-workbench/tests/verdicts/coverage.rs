@@ -22,6 +22,8 @@ const NOT_GENERATED: &[(&str, &str)] = &[
         "Simulation::check_restarts",
         "the model checker refuses it; `library/modes/restarts.rs` has its right and wrong nodes",
     ),
+    ("Simulation::setup", "`timely` generates it"),
+    ("Simulation::outside_model", "`library/modes/outside_model.rs` has its right and wrong nodes"),
     ("Simulation::derived", "`derived_tests` generates it"),
     ("Simulation::assert_recorded", "it makes no runs; `library/derived/recorded` has its edits and changes"),
     ("Simulation::derived_load", "`derived_tests` generates it"),

@@ -9,7 +9,7 @@ pub(crate) enum Rule {
     RightInSearch,
     /// Nor in the model checker.
     RightInEveryOrder,
-    /// Nor with `explore`, which chooses its own bounds.
+    /// Nor with `explore`, which takes further freedoms.
     RightWhenExplored,
     /// Nor on the schedule of a shrunk run of the wrong one.
     RightWhenShrunk,

@@ -26,7 +26,7 @@ pub(crate) trait Subject {
 
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
-    fn search_in_both_ways(&self, runs: u64) -> Report;
+    fn search_with_freedoms(&self, runs: u64) -> Report;
     /// Whether the seed of a run and some strategy repeat it.
     fn has_strategy_for(&self, run: &Run) -> bool;
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk>;
@@ -64,7 +64,7 @@ impl<N: Node> Subject for Simulation<N> {
         using!(self.find(runs))
     }
 
-    fn search_in_both_ways(&self, runs: u64) -> Report {
+    fn search_with_freedoms(&self, runs: u64) -> Report {
         using!(self.explore(runs))
     }
 

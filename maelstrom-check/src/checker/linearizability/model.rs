@@ -175,8 +175,10 @@ fn objects<'h>(
         let key = match independent_by {
             None => &ALL,
             Some(field) => invocation.value.get(field).ok_or_else(|| {
+                let f = &invocation.f;
+                let advice = outside_model_advice(f);
                 let text =
-                    format!("`{}` has no field `{field}`, by which operations are independent", invocation.f);
+                    format!("`{f}` has no field `{field}`, by which operations are independent; {advice}");
                 CheckError::malformed(invocation.index, text)
             })?,
         };
@@ -222,4 +224,9 @@ pub fn error_about_state(error: Option<&Value>) -> Option<&str> {
 /// Whether the error of this name is a result, which a specification has to give too, rather than a refusal to serve.
 pub fn is_error_about_state(name: &str) -> bool {
     matches!(name, "key-does-not-exist" | "key-already-exists" | "precondition-failed")
+}
+
+/// Says how a test leaves a type of request out of its model.
+pub fn outside_model_advice(f: &str) -> String {
+    format!("if it changes nothing that the model specifies, add `.outside_model([\"{f}\"])`")
 }

@@ -173,7 +173,7 @@ impl Messages {
     }
 
     /// Returns whether the node or one of its parts has a handler for this type, other than a fallback.
-    pub(crate) fn handles(&self, kind: &str) -> bool {
+    pub fn handles(&self, kind: &str) -> bool {
         self.own(kind).is_some() || self.parts.iter().any(|part| part.has_handler(kind))
     }
 

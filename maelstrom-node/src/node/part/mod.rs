@@ -21,6 +21,7 @@ use std::{
     any::type_name,
     cell::{Cell, OnceCell, Ref, RefCell, RefMut},
     fmt,
+    hash::{Hash, Hasher},
     ops::Deref,
     rc::Rc,
 };
@@ -227,6 +228,23 @@ impl<P: Node<State = P>> Part<P> {
     /// While it is borrowed, and before the owner's `#[init]` has returned.
     pub fn borrow_mut(&self) -> RefMut<'_, P> {
         self.cell().borrow_mut()
+    }
+}
+
+/// Hashes the part's node, once that has started.
+///
+/// # Panics
+/// While it is mutably borrowed.
+impl<P: Node + Hash> Hash for Part<P> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let running = self.0.running.get();
+        running.is_some().hash(hasher);
+
+        if let Some(running) = running {
+            <P::State as NodeState<P>>::inspect(&running.state, |node| node.hash(hasher)).expect(
+                "a part cannot be hashed while its owner borrows it: end the borrow before the next `.await`",
+            );
+        }
     }
 }
 

@@ -23,6 +23,10 @@ pub trait NodeState<N>: Borrow<N> + 'static {
     #[doc(hidden)]
     fn access<R>(cell: &Self::Cell, work: impl FnOnce(&mut Self) -> R) -> Option<R>;
 
+    /// Passes the node to `read`, unless it is mutably borrowed.
+    #[doc(hidden)]
+    fn inspect<R>(cell: &Self::Cell, read: impl FnOnce(&N) -> R) -> Option<R>;
+
     /// Returns the node for its tasks, if handlers share it.
     #[doc(hidden)]
     fn shared(&self) -> Option<Weak<N>>;
@@ -40,6 +44,10 @@ impl<N: 'static> NodeState<N> for N {
         cell.try_borrow_mut().ok().map(|mut state| work(&mut state))
     }
 
+    fn inspect<R>(cell: &RefCell<N>, read: impl FnOnce(&N) -> R) -> Option<R> {
+        cell.try_borrow().ok().map(|node| read(&node))
+    }
+
     fn shared(&self) -> Option<Weak<N>> {
         None
     }
@@ -55,6 +63,10 @@ impl<N: 'static> NodeState<N> for Rc<N> {
 
     fn access<R>(cell: &Self, work: impl FnOnce(&mut Self) -> R) -> Option<R> {
         Some(work(&mut Self::clone(cell)))
+    }
+
+    fn inspect<R>(cell: &Self, read: impl FnOnce(&N) -> R) -> Option<R> {
+        Some(read(cell))
     }
 
     fn shared(&self) -> Option<Weak<N>> {

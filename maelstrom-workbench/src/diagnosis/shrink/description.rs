@@ -14,10 +14,14 @@ use crate::{
 impl Size {
     pub(crate) fn of(run: &Run) -> Self {
         let schedule = &run.schedule;
+        let invocations = run.history.outline().invocations();
+
         Self {
             nodes: schedule.nodes.len(),
             clients: schedule.concurrency,
-            operations: run.history.outline().invocations().count(),
+            operations: invocations
+                .filter(|(invocation, _)| invocation.index >= run.setup_end.entries)
+                .count(),
             faults: super::smaller_schedules::faults(schedule).len() + schedule.final_jumps.len(),
         }
     }

@@ -407,8 +407,8 @@ impl Shrinker<'_> {
             if !self.scope.keeps_nodes {
                 self.without_nodes();
             }
-            // A scenario has the last clients.
-            if !self.scope.keeps_load && !self.config.scenario {
+            // A scenario or a setup has the last clients.
+            if !self.scope.keeps_load && !self.config.has_scripts() {
                 self.without_clients();
             }
 
@@ -504,5 +504,5 @@ impl Shrinker<'_> {
 
 /// By the clock of the run's schedule.
 fn time_of_first_problem(run: &Run) -> Option<Duration> {
-    Some(run.problems.first()?.time.saturating_sub(run.history_start))
+    Some(run.problems.first()?.time.saturating_sub(run.history_start.max(run.setup_end.time)))
 }

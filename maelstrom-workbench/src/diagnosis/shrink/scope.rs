@@ -23,7 +23,7 @@ pub(crate) struct Scope {
     layout: Layout,
     original: Schedule,
     strain: Strain,
-    /// Properties and scenarios count nodes, and name them.
+    /// Properties, scenarios and setups count nodes, and name them.
     pub(super) keeps_nodes: bool,
     /// Whether the failure is that something has not happened, for which an upgrade, a join or a final jump may be due.
     keeps_changes: bool,
@@ -54,7 +54,7 @@ impl Scope {
             layout: config.layout.clone(),
             original: original.schedule.clone(),
             strain: Strain::of(&as_played(&original.schedule, original), &config.layout),
-            keeps_nodes: config.scenario || kinds.any(is_of_property),
+            keeps_nodes: config.has_scripts() || kinds.any(is_of_property),
             keeps_changes: lacks_progress,
             keeps_load,
         }

@@ -17,7 +17,9 @@ use maelstrom::{
     engine::{Engine, EngineOptions, Output},
     storage::{Batch, Snapshot},
 };
-use maelstrom_check::__private::{Answer, Receiver, check_receiver, sender_of, set_sender};
+use maelstrom_check::__private::{
+    Answer, Receiver, check_receiver, outside_model_advice, sender_of, set_sender,
+};
 
 use super::{
     CheckError, CheckResult, Options, Verdict,
@@ -310,7 +312,8 @@ fn read_reply(request: Request<'_>, body: Option<Value>) -> Result<Answer, Check
     match ErrorReply::of(&body) {
         Some(error) if error.is_unhandled() => {
             let text = error.text.as_str().unwrap_or_default();
-            Err(format!("the model can't handle {request}: {text}").into())
+            let advice = outside_model_advice(request.f);
+            Err(format!("the model can't handle {request}: {text}; {advice}").into())
         }
         _ => Ok(answer_of(body)),
     }

@@ -23,7 +23,7 @@ pub(crate) struct FaultGenerator {
     next: Duration,
     /// The times that could have been drawn for the next step.
     possible: Range<Duration>,
-    /// What is left of it.
+    /// The periods of its opening that are still to come.
     opening: Opening,
     is_active: bool,
     /// Only for jumps of time.
@@ -66,6 +66,13 @@ impl FaultGenerator {
         self
     }
 
+    /// Lets it begin at this time, and not with the main phase.
+    pub(crate) fn beginning_at(mut self, start: Duration) -> Self {
+        self.next += start;
+        self.possible = self.possible.start + start..self.possible.end + start;
+        self
+    }
+
     /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left, also a
     /// kill that only waits for nodes to recover: if its time were certain, the event before it would get the blame.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
@@ -89,6 +96,16 @@ impl FaultGenerator {
             return Some(self.next);
         }
         self.nemesis.ready_at(all_up_since).map(|ready| ready.max(self.next))
+    }
+
+    /// The time at which the next step would be due, if it did not have to wait for a recovery.
+    pub(crate) fn drawn_time(&self) -> Duration {
+        self.next
+    }
+
+    /// Returns the step that ends its fault, if one lasts.
+    pub(crate) fn end(&self) -> Option<Fault> {
+        (self.is_active && self.nemesis.kind.is_lasting()).then_some(Fault::End(self.nemesis.kind))
     }
 
     /// Generates the step that is due at `due`. There is none if no node is left to change.

@@ -49,11 +49,6 @@ pub struct Latency {
 }
 
 impl Latency {
-    /// Returns the time that no message between nodes can undercut.
-    pub(crate) fn least(&self) -> Duration {
-        if self.distribution == Distribution::Constant { self.mean } else { Duration::ZERO }
-    }
-
     /// Draws the latency of a message between nodes, without the hop. `whole_ms` rounds it down (`Quirk::WholeMilliseconds`).
     pub(super) fn draw(&self, mean: Duration, whole_ms: bool, fate: &mut Stream) -> Duration {
         let drawn = match self.distribution {

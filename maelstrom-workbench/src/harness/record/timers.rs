@@ -33,7 +33,7 @@ struct Finding {
 
 /// The most serious comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Kind {
+enum Kind {
     /// It counts even if the event has succeeded for other timers.
     Failing,
     NeverSucceeded,
@@ -97,11 +97,6 @@ impl TimerFindings {
     /// Returns at most one warning for each event, with the first seed that shows it.
     pub(crate) fn texts(&self) -> impl Iterator<Item = (String, u64)> {
         self.standing().map(|(_, finding)| (finding.text.clone(), finding.seed))
-    }
-
-    /// Like [`texts`](Self::texts), with the kind of each in place of its seed.
-    pub(crate) fn texts_by_kind(&self) -> impl Iterator<Item = (Kind, String)> {
-        self.standing().map(|(_, finding)| (finding.kind, finding.text.clone()))
     }
 
     /// Whether it has a warning of the event with this name, as in `carts.expire`.

@@ -1,6 +1,6 @@
 //! The verdict of a run, and the results of its checkers.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use maelstrom_check::__private::{Cause, Tally, rule};
 
@@ -55,7 +55,14 @@ impl Run {
     }
 
     pub(crate) fn tally(&self) -> Tally {
-        Tally::from_history(&self.history)
+        Tally::from_history(&self.history_after_setup())
+    }
+
+    pub(crate) fn history_after_setup(&self) -> Cow<'_, History> {
+        match self.setup_end.entries {
+            0 => Cow::Borrowed(&self.history),
+            entries => Cow::Owned(self.history.without_operations(|invocation| invocation.index < entries)),
+        }
     }
 
     /// Whether its history ends a search. Among thousands of runs of a correct node, some serve too little or are too hard to

@@ -1,21 +1,15 @@
 //! What a test allows: the kinds of faults, their targets and recovery, the bound on delay, the load, and changes of nodes.
 //!
 //! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
-//! runs of strategies, the model checks of `explore`, the runs that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
+//! runs of strategies, the runs that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
 
 mod load;
-mod single_faults;
 mod strain;
 mod transit;
 
 use std::time::Duration;
 
-pub(crate) use self::{
-    load::LoadLimit,
-    single_faults::{SingleFault, TraceFault},
-    strain::Strain,
-    transit::max_transit,
-};
+pub(crate) use self::{load::LoadLimit, strain::Strain, transit::max_transit};
 use crate::{
     base::layout::Roster,
     harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
@@ -27,16 +21,21 @@ const LATE_PERIOD: Duration = Duration::from_secs(1);
 /// Shorter holds would begin and end more often than any option allows.
 const SHORTEST_HOLD: Duration = Duration::from_millis(2);
 
+/// No hold affects the messages of a node to itself, so designs rely on their being prompt. This is enough to change their order.
+const MAX_LOCAL_LATENESS: Duration = Duration::from_millis(2);
+
 /// What a test allows.
 #[derive(Clone, Debug)]
 pub(crate) struct Tolerance {
     faults: Vec<Nemesis>,
     pub(crate) load: LoadLimit,
+    /// Whether late messages may overtake each other, although no fault of the test says so.
+    pub(crate) adds_overtaking: bool,
 }
 
 impl Tolerance {
     pub(crate) fn new(faults: Vec<Nemesis>, rate: f64, time_limit: Duration) -> Self {
-        Self { faults, load: LoadLimit::new(rate, time_limit) }
+        Self { faults, load: LoadLimit::new(rate, time_limit), adds_overtaking: false }
     }
 
     /// Adds holds, unless the test has its own. A network can always delay a message.
@@ -109,9 +108,16 @@ impl Tolerance {
     pub(crate) fn max_lateness(&self, [sender, receiver]: [usize; 2], roster: &Roster) -> Option<Duration> {
         let holds_at = |node| self.at(FaultKind::Hold, node, roster);
 
-        // No hold affects the messages of a node to itself, but reordering does.
-        let holds = holds_at(receiver).or(holds_at(sender))?;
-        (sender != receiver || self.has_reordering()).then(|| holds.max_length())
+        let longest = holds_at(receiver).or(holds_at(sender))?.max_length();
+
+        if sender != receiver {
+            Some(longest)
+        } else if self.adds_overtaking {
+            Some(longest.min(MAX_LOCAL_LATENESS))
+        } else {
+            // No hold affects the messages of a node to itself, but reordering does.
+            self.has_reordering().then_some(longest)
+        }
     }
 
     /// Returns the faults that a run may have while its messages are up to so late. A hold would add to their lateness.
@@ -141,12 +147,6 @@ impl Tolerance {
             && self.of_kind(FaultKind::Hold).all(|holds| holds.max_length() >= unbounded)
     }
 
-    /// Returns how long a message on any link may be held, unless that is as good as unbounded.
-    pub(crate) fn max_general_delay(&self) -> Option<Duration> {
-        let general = self.of_kind(FaultKind::Hold).filter(|holds| holds.aimed_at().is_none());
-        (!self.allows_more_latency()).then(|| general.map(Nemesis::max_length).min().unwrap_or_default())
-    }
-
     /// Returns how long the cluster needs without holds after a node was down, if holds do not count as time to recover.
     pub(crate) fn calm_recovery(&self) -> Option<Duration> {
         self.faults.iter().any(|fault| fault.suspends_recovery).then(|| self.longest_recovery())
@@ -154,8 +154,8 @@ impl Tolerance {
 
     /// Returns the longest time that a kill or a change of a node waits for the cluster to recover.
     fn longest_recovery(&self) -> Duration {
-        let takes_down = |fault: &&Nemesis| matches!(fault.kind, FaultKind::Kill | FaultKind::Node(_));
-        self.faults.iter().filter(takes_down).map(Nemesis::time_to_recover).max().unwrap_or_default()
+        let taking_down = self.faults.iter().filter(|fault| fault.takes_nodes_down());
+        taking_down.map(Nemesis::time_to_recover).max().unwrap_or_default()
     }
 
     fn of_kind(&self, kind: FaultKind) -> impl DoubleEndedIterator<Item = &Nemesis> {

@@ -8,7 +8,7 @@ use super::{Generator, GeneratorContext, Op, RequestBody, Workload};
 use crate::{
     Value,
     base::{
-        history::{History, declared_fields},
+        history::{History, Operation, declared_fields},
         random::Stream,
     },
 };
@@ -24,8 +24,17 @@ pub(crate) struct Typed {
     pub(crate) name: &'static str,
     pub(crate) model: Option<CheckModel>,
     pub(crate) independent_by: Option<String>,
+    /// The types of the requests that the model does not get.
+    pub(crate) outside_model: Vec<String>,
     /// Creates a generator of operations, if not only scenarios have some.
     pub(crate) load: Option<Arc<dyn Fn() -> Box<dyn Generator> + Send + Sync>>,
+}
+
+impl Typed {
+    /// Returns a workload without a load.
+    pub(crate) fn new(name: &'static str, model: Option<CheckModel>) -> Self {
+        Self { name, model, independent_by: None, outside_model: Vec::new(), load: None }
+    }
 }
 
 impl Workload for Typed {
@@ -55,9 +64,13 @@ impl Workload for Typed {
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {
-        match self.model {
-            Some(check) => check(history, self.independent_by.as_deref(), options),
-            None => CheckResult::new(Verdict::Valid, [("model", Value::Null)]),
-        }
+        let Some(check) = self.model else {
+            return CheckResult::new(Verdict::Valid, [("model", Value::Null)]);
+        };
+
+        let is_outside = |invocation: &Operation| self.outside_model.iter().any(|f| **f == *invocation.f);
+        let inside = (!self.outside_model.is_empty()).then(|| history.without_operations(is_outside));
+
+        check(inside.as_ref().unwrap_or(history), self.independent_by.as_deref(), options)
     }
 }

@@ -19,26 +19,8 @@ const CHOOSING_SERVICES: [&str; 2] = ["seq-kv", "lww-kv"];
 pub(super) struct Coverage {
     exhaustive: Vec<String>,
     sampled: Vec<String>,
-    not_checked: Vec<Gap>,
-    early_ends: Option<String>,
+    not_checked: Vec<String>,
     domain: EnumeratedOperations,
-}
-
-/// Something that a search has not checked.
-#[derive(Clone, Debug)]
-enum Gap {
-    /// It only repeats the search's bounds or its early ends, and so says nothing of another search.
-    Own(String),
-    /// It is left out within the bounds.
-    WithinBounds(String),
-}
-
-/// What a search has left out within its bounds.
-pub(crate) struct Gaps<'c> {
-    pub(crate) sampled: &'c [String],
-    pub(crate) not_checked: Vec<&'c String>,
-    /// The traces that assumptions have ended.
-    pub(crate) early_ends: Option<&'c str>,
 }
 
 /// The client scripts of a search.
@@ -71,6 +53,7 @@ impl Coverage {
         let mut coverage = Self { domain, ..Self::default() };
 
         coverage.add_warm_up(space);
+        coverage.add_model(space);
         coverage.add_interleavings(space);
         coverage.add_roles(space);
         coverage.add_links(space);
@@ -92,18 +75,6 @@ impl Coverage {
         coverage
     }
 
-    pub(super) fn gaps(&self) -> Gaps<'_> {
-        let not_checked = self.not_checked.iter().filter_map(|gap| match gap {
-            Gap::Own(_) => None,
-            Gap::WithinBounds(text) => Some(text),
-        });
-        Gaps {
-            sampled: &self.sampled,
-            not_checked: not_checked.collect(),
-            early_ends: self.early_ends.as_deref(),
-        }
-    }
-
     pub(super) fn add_unfinished_search_with_one_clock(&mut self) {
         self.add_gap(
             "some orders with one clock, although a node reads its clock (`synchronized_clocks` tries all)",
@@ -116,18 +87,28 @@ impl Coverage {
     }
 
     fn add_gap(&mut self, text: impl Into<String>) {
-        self.not_checked.push(Gap::WithinBounds(text.into()));
-    }
-
-    fn add_own_gap(&mut self, text: impl Into<String>) {
-        self.not_checked.push(Gap::Own(text.into()));
+        self.not_checked.push(text.into());
     }
 
     fn add_warm_up(&mut self, space: &StateSpace) {
         if let Some(WarmUp { time, seed }) = space.rules.warm_up {
             let millis = time.as_millis();
-            self.sampled.push(format!("one warm-up of {millis} ms, with seed {seed}"));
-            self.add_gap("operations, faults and other orders during the warm-up");
+            let (sample, name) = match &space.setup.setup_script {
+                None => (format!("one warm-up of {millis} ms"), "warm-up"),
+                Some(_) if time.is_zero() => ("one order of the setup".to_owned(), "setup"),
+                Some(_) => {
+                    (format!("one order of the setup and a warm-up of {millis} ms"), "setup and the warm-up")
+                }
+            };
+
+            self.sampled.push(format!("{sample}, with seed {seed}"));
+            self.add_gap(format!("operations, faults and other orders during the {name}"));
+        }
+    }
+
+    fn add_model(&mut self, space: &StateSpace) {
+        for f in &space.setup.outside_model {
+            self.add_gap(format!("the replies to `{f}`, which is outside the model"));
         }
     }
 
@@ -151,9 +132,9 @@ impl Coverage {
         excluded.extend(self.add_changes(space));
 
         if !excluded.is_empty() {
-            self.add_own_gap(format!("{} (bound 0)", excluded.join(", ")));
+            self.add_gap(format!("{} (bound 0)", excluded.join(", ")));
         }
-        self.add_own_gap("partitions, pauses and clock jumps as such");
+        self.add_gap("partitions, pauses and clock jumps as such");
     }
 
     fn add_links(&mut self, space: &StateSpace) {
@@ -259,8 +240,7 @@ impl Coverage {
             ));
         }
         if let Some(ended) = space.verdicts.early_ends.describe("trace") {
-            self.add_own_gap(format!("the rest after {ended}"));
-            self.early_ends = Some(ended);
+            self.add_gap(format!("the rest after {ended}"));
         }
         if space.properties.monitor.sees_cluster() {
             self.add_gap("properties while writes wait for their sync");
@@ -297,17 +277,18 @@ impl Coverage {
             }
         }
         if space.rules.has_synchronized_clocks {
-            self.add_own_gap("clock drift");
+            self.add_gap("clock drift");
         }
     }
 }
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let not_checked =
-            self.not_checked.iter().map(|(Gap::Own(text) | Gap::WithinBounds(text))| text.clone()).collect();
-        let rows =
-            [("exhaustive", &self.exhaustive), ("sampled", &self.sampled), ("not checked", &not_checked)];
+        let rows = [
+            ("exhaustive", &self.exhaustive),
+            ("sampled", &self.sampled),
+            ("not checked", &self.not_checked),
+        ];
 
         for (heading, items) in rows {
             let text = if items.is_empty() { "nothing".to_owned() } else { items.join("; ") };

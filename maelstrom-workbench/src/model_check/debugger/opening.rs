@@ -70,7 +70,11 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
 /// Returns the time at which a shrunk run is opened. If a checker blames an operation, its request is then in flight: it is often
 /// the first one, and there would be nothing to see before it.
 fn time_in_shrunk_run(run: &Run) -> Duration {
-    if run.problems.is_empty() { run.failure_time() } else { last_good_time(run, None) }
+    if run.problems.is_empty() {
+        run.failure_time().max(run.setup_end.time)
+    } else {
+        last_good_time(run, None)
+    }
 }
 
 /// Returns the time right before a run's failure became inevitable, or else before it showed.
@@ -79,5 +83,7 @@ pub(crate) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) ->
         Some(event) => run.history_start + Duration::from_nanos(event.time),
         None => run.failure_time(),
     };
-    first_bad_time.saturating_sub(Duration::from_nanos(1))
+
+    // The debugger would not run the rest of a setup.
+    first_bad_time.saturating_sub(Duration::from_nanos(1)).max(run.setup_end.time)
 }

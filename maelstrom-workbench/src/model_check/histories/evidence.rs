@@ -15,7 +15,11 @@ use crate::{
         record::Run,
     },
     model_check::{
-        Oracle, Setup, doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages,
+        Oracle, Setup,
+        doubt::Doubt,
+        hashing::FastMap,
+        ids::{Address, MessageId},
+        messages::Messages,
         recording::missing_evidence,
     },
 };
@@ -77,6 +81,11 @@ impl Evidence {
 
         for &Exchange { request, reply } in &histories.exchanges {
             let request = messages.get(request);
+
+            // What a setup has achieved is no evidence for the load.
+            if matches!(request.src, Address::Client(client) if histories.is_of_setup(client)) {
+                continue;
+            }
 
             // A one-way message has no outcome. A workload's operations were added when their histories were checked.
             if request.msg_id.is_some() && request.op.is_none() {

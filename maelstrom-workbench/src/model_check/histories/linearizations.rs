@@ -55,7 +55,7 @@ impl Linearizations {
         messages: &Messages,
     ) {
         let CallResult { class, answer, has_data } = model.outcome(reply, messages);
-        if !history.is_completed_by(attempt, reply, messages) {
+        if model.is_outside(attempt, messages) || !history.is_completed_by(attempt, reply, messages) {
             return;
         }
 
@@ -177,8 +177,10 @@ fn open_requests(history: &History, model: &mut Specification, messages: &Messag
     let mut open = Vec::new();
 
     for operation in history.operations().filter(|operation| operation.invoked_after.is_some()) {
-        if operation.reply.is_some_and(|reply| model.outcome(reply, messages).class != ErrorClass::Indefinite)
-        {
+        let has_ended = operation
+            .reply
+            .is_some_and(|reply| model.outcome(reply, messages).class != ErrorClass::Indefinite);
+        if has_ended || model.is_outside(operation.request, messages) {
             continue;
         }
 

@@ -45,6 +45,8 @@ pub(super) struct Histories {
     scripts: Vec<LocalSteps>,
     /// The number of the last scripts that are scenarios.
     scenarios: usize,
+    /// Whether the first client is that of the test's setup.
+    pub(super) has_setup_client: bool,
     clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
@@ -120,6 +122,7 @@ impl Histories {
         Self {
             scripts,
             scenarios,
+            has_setup_client: false,
             clients,
             tracking,
             placement,
@@ -134,16 +137,24 @@ impl Histories {
         }
     }
 
-    /// Starts all clients.
-    pub(super) fn start(&mut self, messages: &mut Messages) -> ClientStep {
-        let mut history = History { clients: vec![Client::default(); self.clients], events: Vec::new() };
+    /// Returns the history in which no client has started.
+    pub(super) fn empty(&mut self) -> HistoryId {
+        self.intern(History::new(self.clients), Linearizations::new())
+    }
+
+    /// Starts all clients, after the history of a setup if there is one.
+    pub(super) fn start(&mut self, after: Option<HistoryId>, messages: &mut Messages) -> ClientStep {
+        let (mut history, linearizations) = match after {
+            Some(id) => (self.history(id).clone(), self.all[id.index()].linearizations.clone()),
+            None => (History::new(self.clients), Linearizations::new()),
+        };
 
         let mut requests = Vec::new();
         for client in (0..self.scripts.len()).map(ClientIndex::new) {
             requests.extend(self.run_script(&mut history, client, Cause::Start, messages));
         }
 
-        ClientStep { history: self.intern(history, Linearizations::new()), requests: requests.into() }
+        ClientStep { history: self.intern(history, linearizations), requests: requests.into() }
     }
 
     /// Returns the history with a request that is not from its client's script.
@@ -232,7 +243,9 @@ impl Histories {
             linearizations.complete(&before.history, request, from_asked, model, messages);
         }
 
-        let requests = if client.index() < self.scripts.len() {
+        let requests = if self.is_of_setup(client) {
+            Vec::new()
+        } else if client.index() < self.scripts.len() {
             self.run_script(&mut next, client, Cause::Message(from_asked), messages)
         } else {
             self.continue_session(&mut next, client, request, messages).into_iter().collect()
@@ -294,6 +307,10 @@ impl Histories {
 
     pub(super) fn unscripted_clients(&self) -> impl Iterator<Item = ClientIndex> + Clone + use<> {
         self.clients().skip(self.scripts.len())
+    }
+
+    fn is_of_setup(&self, client: ClientIndex) -> bool {
+        self.has_setup_client && client.index() == 0
     }
 
     pub(super) fn has_scenarios(&self) -> bool {
@@ -467,6 +484,10 @@ impl Histories {
 }
 
 impl History {
+    fn new(clients: usize) -> Self {
+        Self { clients: vec![Client::default(); clients], events: Vec::new() }
+    }
+
     fn operations(&self) -> impl Iterator<Item = &Operation> {
         self.clients.iter().flat_map(|client| client.operations.iter())
     }

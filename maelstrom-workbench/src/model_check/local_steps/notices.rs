@@ -4,10 +4,7 @@ use std::collections::BTreeSet;
 
 use maelstrom::{driver_api::notice::Notice, engine::Output};
 
-use crate::{
-    harness::record::{TimerFindingKind, TimerFindings, Warning},
-    model_check::warning::SearchWarning,
-};
+use crate::harness::record::{TimerFindings, Warning};
 
 const UNDELAYED_TEST: &str = "more than 16 tasks wait in `until`. After a handler that stores nothing, a real node may test their \
     conditions up to a second later, and that delay is not checked: add a timed run, or wait with `until_entry`";
@@ -38,7 +35,7 @@ impl Noticed {
     pub(in crate::model_check) fn warnings<'n>(
         nodes: impl Iterator<Item = &'n Self>,
         is_complete: bool,
-    ) -> Vec<SearchWarning> {
+    ) -> Vec<String> {
         let mut all = Self::default();
         for node in nodes {
             all.timers.add(&node.timers);
@@ -49,10 +46,6 @@ impl Noticed {
             all.timers.keep_only_failures();
         }
 
-        let of_timers = all.timers.texts_by_kind().map(|(kind, text)| match kind {
-            TimerFindingKind::NeverRan => SearchWarning::LackOfEvidence(text),
-            TimerFindingKind::Failing | TimerFindingKind::NeverSucceeded => SearchWarning::Finding(text),
-        });
-        of_timers.chain(all.warnings.into_iter().map(SearchWarning::Finding)).collect()
+        all.timers.texts().map(|(text, _)| text).chain(all.warnings).collect()
     }
 }

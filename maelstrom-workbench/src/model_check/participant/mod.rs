@@ -218,6 +218,7 @@ pub(crate) enum Failure {
         message: String,
     },
     ScenarioFailed(Rc<ScenarioError>),
+    SetupFailed(String),
     /// `?` has passed on that a node did not serve a request, or may not have.
     ScenarioGaveUp(Rc<ScenarioError>),
     ScriptPanicked {
@@ -283,6 +284,7 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Engine(failure) => failure.fmt(f),
+            Self::SetupFailed(text) => f.write_str(text),
             Self::Process(error) => error.fmt(f),
             Self::Handshake(error) => error.fmt(f),
             Self::Unreadable(finding) => f.write_str(&finding.to_string().replace('\n', "\n  ")),

@@ -35,7 +35,7 @@ use crate::{
         attempts::KeyedOperations,
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
-        record::{NodeState, Run, StatusChange},
+        record::{NodeState, Run, SetupEnd, StatusChange},
         recorder::{Further, Recorder, line_with_id, one_way_mark},
         schedule::Schedule,
         workload::Op,
@@ -83,19 +83,21 @@ struct Context<'s> {
 }
 
 impl TraceRecording {
-    /// Records what happened before the first step: the start of all participants, or a timed prefix.
+    /// Records what happened before the first step: the start of all participants and the calls `of_setup`, or a timed prefix.
     ///
     /// `nodes` shows all nodes in the initial state, also those that will make no step.
     pub(super) fn new(
         setup: &Rc<Setup>,
         messages: &Messages,
+        of_setup: &[MessageId],
         initial: &State,
         nodes: Vec<Shown>,
         unfinished: &Unfinished,
     ) -> Self {
         let context = Context { setup, messages };
         let Some(prefix) = &setup.prefix else {
-            let mut recording = Self::empty(setup);
+            let mut recording = Self::from_events(setup, messages, of_setup);
+            recording.run.setup_end = SetupEnd { time: recording.now(), entries: recording.history().len() };
             recording.add_states(nodes);
             recording.send_all(context, &initial.in_flight, None);
             return recording;

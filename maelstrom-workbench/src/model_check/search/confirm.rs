@@ -58,7 +58,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
     space.run_uncached(|space, initial| {
         let mut recording = space.begin_recording(&initial);
         let mut trace = space.empty_trace();
-        let mut commentary = Commentary::new(&recording);
+        let mut commentary = Commentary::new(space, &recording);
 
         let mut log = RecoveryLog::default();
         let result =

@@ -48,13 +48,6 @@ pub(crate) struct Plan<'p> {
     pub(crate) cutoff: Option<usize>,
 }
 
-/// Where a search ends: at whichever of these it reaches first.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Cutoff {
-    pub(crate) states: usize,
-    pub(crate) executed_steps: usize,
-}
-
 /// What a pass has wrongly taken to make no difference.
 enum Difference {
     Clocks,
@@ -91,12 +84,6 @@ pub(crate) fn check_briefly(plan: Plan<'_>) -> Exploration {
     }
     result.time = start.elapsed();
     result
-}
-
-/// Makes the beginning of the search of [`check`]. Unless the watch has a deadline, the result is the same on every machine.
-pub(crate) fn check_until(plan: Plan<'_>, cutoff: Cutoff, watch: &Watch) -> Exploration {
-    let limits = Limits { watch: Some(watch.clone()), steps: Some(cutoff.executed_steps), has_walks: true };
-    search_within(Plan { cutoff: Some(cutoff.states), ..plan }, &limits)
 }
 
 fn search(plan: Plan<'_>, watch: &Watch) -> Exploration {

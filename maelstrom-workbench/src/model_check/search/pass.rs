@@ -15,7 +15,6 @@ use crate::model_check::{
     reductions::Reductions,
     state_space::Limits,
     trace::{Origin, Outcome},
-    warning::SearchWarning::{Finding, LackOfEvidence},
 };
 
 pub(super) struct Pass<'p> {
@@ -52,10 +51,6 @@ impl<'p> Pass<'p> {
     pub(super) fn into_result(self) -> Exploration {
         let Self { mut space, mut result, unfinished_client, domain, jobs, .. } = self;
 
-        // They also matter with a counterexample, which `explore` may not count.
-        let unanswered = space.verdicts.unanswered.warnings();
-        result.findings.extend(unanswered.map(|(kind, warning)| (kind.clone(), warning)));
-
         if result.failure.is_some() {
             result.doubt = result.doubt.filter(Doubt::is_about_determinism);
             return result;
@@ -69,7 +64,6 @@ impl<'p> Pass<'p> {
             && space.servers.nodes.len() > 1
             && space.servers.has_observed(|node| node.has_read_stopped_clock);
 
-        let mut lacks = Vec::new();
         if result.is_complete {
             let reach = Reach {
                 later_states: result.states.saturating_sub(jobs),
@@ -82,35 +76,24 @@ impl<'p> Pass<'p> {
             result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
             match space.verdicts.evidence.assess(&space.setup) {
-                Ok(warnings) => lacks.extend(warnings),
+                Ok(warnings) => result.warnings.extend(warnings),
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
             result.doubt = result.doubt.or(unfinished_client);
 
             match versions::assess(&space) {
-                Ok(warnings) => lacks.extend(warnings),
+                Ok(warnings) => result.warnings.extend(warnings),
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
-            lacks.extend(changes::impossible(&space));
+            result.warnings.extend(changes::impossible(&space));
         }
-        result.warnings.extend(lacks.into_iter().map(LackOfEvidence));
 
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
-        let kind = if is_unknown { LackOfEvidence } else { Finding };
-        result.warnings.extend(space.servers.take_warnings(is_unknown).into_iter().map(kind));
+        result.warnings.extend(space.servers.take_warnings(is_unknown));
         result.warnings.extend(space.servers.noticed_warnings(result.is_complete));
-
-        for warning in &result.warnings {
-            if let Finding(text) = warning {
-                result.findings.insert(text.clone(), text.clone());
-            }
-        }
-
-        result.warnings.extend(space.verdicts.unanswered.warnings().map(|(_, text)| Finding(text)));
-        result
-            .warnings
-            .extend(space.properties.hollow_warnings(&space.messages).into_iter().map(LackOfEvidence));
+        result.warnings.extend(space.verdicts.unanswered.warnings());
+        result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(&space.setup);
 
         let may_have_skipped = result.doubt.as_ref().is_some_and(Doubt::is_about_determinism);

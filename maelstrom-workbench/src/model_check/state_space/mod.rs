@@ -55,18 +55,19 @@ use self::{
     verdicts::Verdicts,
 };
 pub(crate) use self::{clients::RequestError, steps::ImpossibleStep};
-pub(super) use self::{
-    fair_run::{FairTiming, RecoveryLog},
-    pruning::Limits,
-};
+pub(super) use self::{fair_run::RecoveryLog, pruning::Limits};
 use super::{
-    ids::{Address, ClientIndex, DelaysId, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
+    ids::{
+        Address, ClientIndex, DelaysId, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId,
+        StrandedId,
+    },
     local_steps::{Cause, Input, Merging},
     messages::{Endpoint, Messages},
     reductions::{Reductions, Refutation},
     scripts::Scripts,
     setup::Setup,
     state::{Action, Choice, State},
+    trace::WarmUp,
     violation::Violation,
 };
 use crate::harness::services::Services;
@@ -87,8 +88,8 @@ pub(crate) struct StateSpace {
     pub(super) verdicts: Verdicts,
     pub(super) recovery: Recovery,
     pub(super) pruning: Pruning,
-    /// Only a replay has one.
-    pub(super) fair_timing: Option<FairTiming>,
+    /// The requests and replies of the test's setup, in the last warm-up.
+    pub(super) setup_events: Vec<MessageId>,
     delays: Option<Delays>,
     /// Whether a transition is under way in which synchronized clocks advance one after the other.
     are_clocks_advancing: bool,
@@ -146,8 +147,8 @@ impl StateSpace {
         let properties = Properties::new(Rc::clone(&setup), reductions.defers_liveness);
         let recovery = Recovery::new(&setup, properties.monitor.has_liveness());
 
-        // Time passes in a recovery, so it can't be frozen if every trace ends with one.
-        reductions.freezes_time &= !recovery.has_end_checks;
+        // Time passes in a recovery, so it can't be frozen if every trace ends with one. It also passes in a setup.
+        reductions.freezes_time &= !recovery.has_end_checks && setup.setup_script.is_none();
 
         let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
         let mut messages =
@@ -166,7 +167,7 @@ impl StateSpace {
             verdicts: Verdicts::default(),
             recovery,
             pruning: Pruning::new(reductions, limits),
-            fair_timing: None,
+            setup_events: Vec::new(),
             delays: None,
             are_clocks_advancing: false,
             are_delays_followed: false,
@@ -193,11 +194,19 @@ impl StateSpace {
 
     /// Returns the state in which all participants have started: the clients after the warm-up, if there is one.
     pub(crate) fn initial_state(&mut self) -> State {
-        let first_step = self.clients.histories.start(&mut self.messages);
-        let mut started = self.start_servers(first_step.history);
+        // Only a setup adds to the history in the warm-up, so without one the clients can be started first.
+        let histories = &mut self.clients.histories;
+        let first_step = self.setup.setup_script.is_none().then(|| histories.start(None, &mut self.messages));
+        let history = first_step.as_ref().map_or_else(|| histories.empty(), |step| step.history);
+
+        let mut started = self.start_servers(history);
         self.properties.observe_start(&mut started, &mut self.servers, &self.messages);
 
         let mut state = self.warm_up(started);
+        let first_step = first_step
+            .unwrap_or_else(|| self.clients.histories.start(Some(state.history), &mut self.messages));
+
+        state.history = first_step.history;
         self.network.start(&mut state, &first_step.requests);
         remove_undeliverable(&mut state, self.servers.rosters.get(RosterId::INITIAL), &self.messages);
 
@@ -316,7 +325,12 @@ impl StateSpace {
 
         // A scenario that fails at its start has nothing to do with the nodes.
         let has_failed_script = self.clients.histories.failure(state.history).is_some();
-        let Some(warm_up) = self.rules.warm_up.filter(|_| !has_failed_script) else { return state };
+
+        // A trace that a person has written needs no line for the setup.
+        let of_setup = self.setup.setup_script.as_ref().map(|_| WarmUp { time: Duration::ZERO, seed: 0 });
+        let Some(warm_up) = self.rules.warm_up.or(of_setup).filter(|_| !has_failed_script) else {
+            return state;
+        };
 
         let (state, defect) = FairRun::new(self, state).warm_up(warm_up);
         self.verdicts.warm_up_defect = defect;

@@ -47,7 +47,14 @@ impl StateSpace {
         let nodes = self.servers.node_indices().map(|node| self.servers.show(initial, node, &self.messages));
         let nodes = nodes.collect();
 
-        TraceRecording::new(&self.setup, &self.messages, initial, nodes, &self.network.unfinished)
+        TraceRecording::new(
+            &self.setup,
+            &self.messages,
+            &self.setup_events,
+            initial,
+            nodes,
+            &self.network.unfinished,
+        )
     }
 
     /// Applies a choice, checks the state after it, and describes both.

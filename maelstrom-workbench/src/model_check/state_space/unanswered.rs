@@ -41,14 +41,14 @@ impl UnansweredCalls {
         }
     }
 
-    /// Returns each type of request with its warning.
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = (&String, String)> {
-        self.0.iter().map(|(kind, UnansweredCall { description, trace })| {
+    /// Returns a warning for each type of request.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
+        self.0.values().map(|UnansweredCall { description, trace }| {
             let warning = format!("{description}. Unless it may block, the nodes are stuck");
-            let Some(trace) = trace else { return (kind, warning) };
+            let Some(trace) = trace else { return warning };
 
             let steps = trace.to_string().trim_end().replace('\n', "\n    ");
-            (kind, format!("{warning} after this trace:\n    {steps}"))
+            format!("{warning} after this trace:\n    {steps}")
         })
     }
 }

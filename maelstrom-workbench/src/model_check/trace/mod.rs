@@ -115,6 +115,8 @@ pub(crate) enum Origin {
         has_own_clients: bool,
         /// Whether its faults were fitted to a short run. A steps file says so.
         fits_faults: bool,
+        /// Whether its kills took turns, if that makes a difference. A steps file says so.
+        kills_take_turns: bool,
     },
 }
 

@@ -18,6 +18,7 @@ use crate::{
 };
 
 const ENUMERATED: &str = "the clients choose their operations";
+const KILLS_IN_TURN: &str = ", with kills in turn";
 const OWN_CLIENTS: &str = ", with a client for each caller";
 const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
@@ -328,6 +329,8 @@ impl Origin {
             }));
         }
 
+        let kills_take_turns = line.ends_with(KILLS_IN_TURN);
+        let line = line.strip_suffix(KILLS_IN_TURN).unwrap_or(line);
         let has_own_clients = line.ends_with(OWN_CLIENTS);
         let line = line.strip_suffix(OWN_CLIENTS).unwrap_or(line);
 
@@ -343,6 +346,7 @@ impl Origin {
             fits_faults,
             until: Duration::from_nanos(until.parse().ok()?),
             has_own_clients,
+            kills_take_turns,
         })
     }
 }
@@ -363,11 +367,16 @@ impl fmt::Display for Origin {
             Self::Sample(Sample { operations, seed }) => {
                 write!(f, "the load has {}, of draw {seed}", count(operations, "operation"))
             }
-            Self::TimedRun { seed, strategy, until, has_own_clients, fits_faults } => {
+            Self::TimedRun { seed, strategy, until, has_own_clients, fits_faults, kills_take_turns } => {
                 let short = if fits_faults { SHORT } else { "" };
                 let clients = if has_own_clients { OWN_CLIENTS } else { "" };
+                let kills = if kills_take_turns { KILLS_IN_TURN } else { "" };
                 let run = run_of(strategy);
-                write!(f, "the {short}{run} of seed {seed} is left after {} ns{clients}", until.as_nanos())
+                write!(
+                    f,
+                    "the {short}{run} of seed {seed} is left after {} ns{clients}{kills}",
+                    until.as_nanos()
+                )
             }
         }
     }

@@ -1,11 +1,11 @@
-//! A scenario that is running: a future on the virtual clock, with an engine of its own for its calls.
+//! A scenario or a setup that is running: a future on the virtual clock, with an engine of its own for its calls.
 //!
 //! The engine makes the scenario's calls, timeouts and random numbers follow from the seed, as it does for a node. The
 //! scenario's faults are not in the schedule, because a replay runs the scenario again.
 
 use std::{
-    cell::RefCell, error::Error, fmt, future::poll_fn, panic::Location, pin::Pin, rc::Rc, sync::Arc,
-    task::Poll, time::Duration,
+    cell::RefCell, error::Error, fmt, future::poll_fn, ops::Range, panic::Location, pin::Pin, rc::Rc,
+    sync::Arc, task::Poll, time::Duration,
 };
 
 use maelstrom::{
@@ -35,10 +35,13 @@ pub(crate) struct ScenarioControls {
     pub(crate) faults: Rc<RefCell<Vec<Fault>>>,
 }
 
-/// The scenarios of a test, which run at the same time.
+/// The scenarios of a test, which run at the same time, or its setup.
 pub(crate) struct ScenarioRun {
+    kind: ScriptKind,
     /// The engine of each scenario.
     engines: Vec<Engine<Participant>>,
+    /// The number of its first client, among those of the scenarios and the setup.
+    first_client: usize,
     work: ScenarioFuture,
     faults: Rc<RefCell<Vec<Fault>>>,
     /// The time of the first step.
@@ -47,16 +50,41 @@ pub(crate) struct ScenarioRun {
     deadline: Option<Duration>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ScriptKind {
+    Scenario,
+    Setup,
+}
+
+impl ScriptKind {
+    fn noun(self) -> &'static str {
+        match self {
+            Self::Scenario => "scenario",
+            Self::Setup => "setup",
+        }
+    }
+}
+
 impl ScenarioRun {
     /// Creates a run of these scenarios. `names` are those of their clients in the network.
-    pub(crate) fn new(scenarios: &[Scenario], names: &[Arc<str>], config: &ClusterOptions) -> Self {
+    pub(super) fn new(scenarios: &[Scenario], names: &[Arc<str>], config: &ClusterOptions) -> Self {
+        Self::start(ScriptKind::Scenario, scenarios, names, config)
+    }
+
+    /// Creates a run of a setup, whose client has this number and this name.
+    pub(crate) fn of_setup(setup: &Scenario, client: usize, name: &str, config: &ClusterOptions) -> Self {
+        let run = Self::start(ScriptKind::Setup, &[Arc::clone(setup)], &[name.into()], config);
+        Self { first_client: client, ..run }
+    }
+
+    fn start(kind: ScriptKind, scenarios: &[Scenario], names: &[Arc<str>], config: &ClusterOptions) -> Self {
         let nodes: Vec<NodeId> = config.nodes.iter().map(|node| node.as_str().into()).collect();
         let timeout = config.client_timeout.unwrap_or(CALL_TIMEOUT);
         let faults = Rc::default();
 
         let start = |(number, name): (u32, &Arc<str>)| {
             let options =
-                EngineOptions::new(node_seed(config.seed, "scenario", number)).call_timeout(timeout);
+                EngineOptions::new(node_seed(config.seed, kind.noun(), number)).call_timeout(timeout);
             Participant::start(&NodeId::from(&**name), &nodes, options)
         };
         let (engines, contexts): (_, Vec<_>) = (0..).zip(names).map(start).unzip();
@@ -68,7 +96,15 @@ impl ScenarioRun {
             .map(|ctx| ScenarioControls { ctx: ctx.detached(), faults: Rc::clone(&faults) });
         let works = scenarios.iter().zip(controls).map(|(scenario, controls)| scenario(controls)).collect();
 
-        Self { engines, work: together(works), faults, started_at: None, deadline: None }
+        Self {
+            kind,
+            engines,
+            first_client: 0,
+            work: together(works),
+            faults,
+            started_at: None,
+            deadline: None,
+        }
     }
 
     /// The time at which it has to continue, if no reply arrives before. `None` before the first step.
@@ -89,8 +125,11 @@ impl ScenarioRun {
     ) -> Option<Result<(), String>> {
         let started_at = *self.started_at.get_or_insert(now);
         let elapsed = now.saturating_sub(started_at);
-        for (client, reply) in replies {
-            self.engines[*client].receive(elapsed, reply.as_bytes());
+        let clients = self.clients();
+
+        // A late reply to the setup is for no scenario.
+        for (client, reply) in replies.iter().filter(|(client, _)| clients.contains(client)) {
+            self.engines[client - clients.start].receive(elapsed, reply.as_bytes());
         }
         for engine in &mut self.engines {
             engine.advance(elapsed);
@@ -100,24 +139,31 @@ impl ScenarioRun {
         self.deadline =
             self.engines.iter().filter_map(Engine::deadline).min().and_then(|at| started_at.checked_add(at));
 
+        if self.kind == ScriptKind::Setup && !self.faults.take().is_empty() {
+            return Some(Err(
+                "the setup causes a fault or changes a node, which only a scenario may do".to_owned()
+            ));
+        }
+
+        let noun = self.kind.noun();
         match polled {
             Ok(Poll::Pending) => None,
-            Ok(Poll::Ready(result)) => Some(result.map_err(|error| format!("the scenario failed {error}"))),
-            Err((location, message)) => Some(Err(format!("the scenario panicked at {location}: {message}"))),
+            Ok(Poll::Ready(result)) => Some(result.map_err(|error| format!("the {noun} failed {error}"))),
+            Err((location, message)) => Some(Err(format!("the {noun} panicked at {location}: {message}"))),
         }
     }
 
-    pub(super) fn clients(&self) -> usize {
-        self.engines.len()
+    pub(super) fn clients(&self) -> Range<usize> {
+        self.first_client..self.first_client + self.engines.len()
     }
 
-    pub(super) fn awaits_reply(&self, client: usize, msg_id: u64) -> bool {
-        awaits_reply(&self.engines[client], msg_id)
+    pub(crate) fn awaits_reply(&self, client: usize, msg_id: u64) -> bool {
+        awaits_reply(&self.engines[client - self.first_client], msg_id)
     }
 
     /// Moves a client's messages of the last step to `output`.
-    pub(super) fn take_output(&mut self, client: usize, output: &mut Output) {
-        self.engines[client].take_output(output);
+    pub(crate) fn take_output(&mut self, client: usize, output: &mut Output) {
+        self.engines[client - self.first_client].take_output(output);
     }
 
     /// Returns the faults of the last step, which come after its messages.

@@ -1,7 +1,7 @@
 //! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
 
 use maelstrom_check::{
-    __private::{stall, take_warnings},
+    __private::{rule, stall, take_warnings},
     Quirk,
 };
 
@@ -16,7 +16,7 @@ use crate::{
     harness::{
         checker::{CheckResult, Options, Verdict},
         properties::PropertyViolation,
-        record::{Limit, Problem, ProblemKind, Run, Warning, WarningKind, judge},
+        record::{Limit, Problem, ProblemKind, Run, Warning, WarningKind},
     },
 };
 
@@ -50,7 +50,11 @@ impl Run {
 
         let mut checks = checks.interrupted(is_interrupted);
         checks.quick = config.experiment.quick_checks;
-        let mut check_results = judge(workload, &recording.run.history, &checks);
+
+        // The model gets the operations of a setup, but their success is no evidence for the load.
+        let of_workload = workload.check(&recording.run.history, &checks);
+        let mut check_results =
+            rule::judge_run(workload.name(), of_workload, &recording.run.history_after_setup(), &checks);
 
         if was_undisturbed && !checks.compat {
             mistakes.report_silence(&config, &mut recording);
@@ -76,7 +80,7 @@ impl Run {
 
         let run = &recording.run;
         if let Some(scenario) = &clients.scenario {
-            warnings.extend(scenario.unrecorded_operations(&run.history).map(Warning::remark));
+            warnings.extend(scenario.unrecorded_operations(&run.history, &config).map(Warning::remark));
         }
         if !checks.compat {
             warnings.extend(take_warnings_about_requests(&mut check_results));

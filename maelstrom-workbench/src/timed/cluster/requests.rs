@@ -256,7 +256,7 @@ impl Cluster<'_> {
         self.main_phase.derived = Some(Box::new(DerivedCalls::new(load)));
     }
 
-    /// Gives each of so many scenarios a client. Returns their names, if the run has scenarios.
+    /// Gives each of so many scripts a client. Returns their names, if the run has a scenario or a setup.
     pub(crate) fn connect_scenarios(&mut self, count: usize) -> Option<Vec<Arc<str>>> {
         Some(self.clients.scenario.as_mut()?.connect(count, &self.config, &mut self.transport))
     }

@@ -16,12 +16,15 @@ use crate::{
         nemesis::Fault,
         network::Address,
         node::SIMULATED_EPOCH,
-        record::{Limit, ProblemKind},
+        record::{Limit, ProblemKind, SetupEnd},
         recovery::{FinalOperation, has_final_operations},
         schedule::Scheduled,
         workload::Op,
     },
-    timed::strategy::{Admission, Reactor, Surroundings},
+    timed::{
+        config::SetupOptions,
+        strategy::{Admission, Reactor, Surroundings},
+    },
 };
 
 impl Cluster<'_> {
@@ -29,6 +32,8 @@ impl Cluster<'_> {
     pub(super) fn phase_deadline(&self) -> Option<Duration> {
         match &self.phases.current {
             Phase::Handshake => self.nodes.next_start(),
+            Phase::SetupScript { until } => Some(*until),
+            Phase::Ready => Some(self.now()),
             // A live cluster has no load, and no end.
             Phase::Main if self.clients.is_live() => None,
             Phase::Main => {
@@ -61,6 +66,15 @@ impl Cluster<'_> {
             Phase::Handshake if self.nodes.are_all_up() => self.begin_set_up(),
             Phase::Handshake => return self.start_due_nodes(),
             Phase::SetUp { missing: 0 } => {
+                let script = |setup: SetupOptions| Phase::SetupScript { until: now + setup.time_limit };
+                self.phases.current = self.config.setup.map_or(Phase::Ready, script);
+            }
+            Phase::SetupScript { until } if now >= until => {
+                let setup = self.config.setup.expect("the phase has begun with it");
+                self.give_up(ProblemKind::Limit(Limit::ScenarioTime), setup.describe_timeout());
+            }
+            Phase::Ready => {
+                self.transport.network.latency = self.config.latency;
                 self.main_phase.start = now;
                 self.phases.current = Phase::Main;
             }
@@ -86,7 +100,11 @@ impl Cluster<'_> {
             }
             Phase::Jumping { until } if now >= until => self.jump_or_begin_final(actions),
             Phase::Final(_) => return self.step_final(),
-            Phase::SetUp { .. } | Phase::Jumping { .. } | Phase::Done | Phase::Aborted => return false,
+            Phase::SetUp { .. }
+            | Phase::SetupScript { .. }
+            | Phase::Jumping { .. }
+            | Phase::Done
+            | Phase::Aborted => return false,
         }
         true
     }
@@ -202,17 +220,40 @@ impl Cluster<'_> {
             .map_or(Admission::Now, |(reactor, run)| reactor.admission(node, is_write, is_optional, run))
     }
 
-    /// Whether a scenario has to be started or continued.
-    pub(crate) fn is_scenario_running(&self) -> bool {
-        self.phases.is_main() && self.clients.scenario.as_ref().is_some_and(|scenario| !scenario.has_ended)
+    /// Whether the setup or a scenario has to be started or continued.
+    pub(crate) fn is_script_running(&self) -> bool {
+        matches!(self.phases.current, Phase::SetupScript { .. }) || self.is_scenario_running()
+    }
+
+    fn is_scenario_running(&self) -> bool {
+        let is_scenario_left = || self.clients.scenario.as_ref().is_some_and(|scenario| !scenario.has_ended);
+        self.config.scenario && self.phases.is_main() && is_scenario_left()
+    }
+
+    /// Ends the setup, or else the scenarios.
+    pub(crate) fn end_script(&mut self) {
+        if let Phase::SetupScript { .. } = self.phases.current {
+            self.end_setup();
+        } else {
+            self.end_scenario();
+        }
+    }
+
+    fn end_setup(&mut self) {
+        self.time_out_calls(|_, _| false);
+        self.clients.close_keyed_operations(&mut self.recording);
+        self.recording.run.setup_end = SetupEnd { time: self.now(), entries: self.run().history.len() };
+        self.phases.current = Phase::Ready;
     }
 
     /// Ends the scenario, and with it the main phase if there are no other operations.
-    pub(crate) fn end_scenario(&mut self) {
+    fn end_scenario(&mut self) {
         self.clients.close_keyed_operations(&mut self.recording);
         if let Some(scenario) = &mut self.clients.scenario {
             scenario.end();
         }
+
+        self.main_phase.follow_scenarios(&self.config, self.main_elapsed());
         if self.config.rate <= 0.0 {
             self.main_phase.end(self.main_elapsed());
         }

@@ -13,7 +13,7 @@ use crate::{
         properties::EarlyEnds,
         record::Run,
     },
-    timed::{strategy::STRAGGLERS, transcript::Transcript},
+    timed::transcript::Transcript,
 };
 
 /// What the runs of a [search](crate::Simulation::find) have covered, and what they have not. It prints as a line for each.
@@ -25,8 +25,8 @@ pub struct Coverage {
     reached: BTreeSet<String>,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
-    /// The number of the [short runs](super::short_runs), which no other count includes, and how many more were skipped.
-    short_runs: usize,
+    /// The numbers of [short runs](super::short_runs) by strategy, which no other count includes, and how many more were skipped.
+    short_runs: BTreeMap<&'static str, usize>,
     skipped_short_runs: usize,
     /// The length of the guided phase, if the search has had one.
     pub(crate) guided_steps: Option<u64>,
@@ -46,9 +46,7 @@ struct StrategyRuns {
 
 impl Coverage {
     pub(super) fn new(rounds: &Rounds<'_>) -> Self {
-        let counted =
-            rounds.strategies().filter(|(name, _)| *name != STRAGGLERS.name || !rounds.has_short_runs());
-        let strategies = counted.map(|(name, lack)| StrategyRuns { name, runs: 0, lack });
+        let strategies = rounds.strategies().map(|(name, lack)| StrategyRuns { name, runs: 0, lack });
         Self { strategies: strategies.collect(), ..Self::default() }
     }
 
@@ -64,8 +62,8 @@ impl Coverage {
         self.handlers.add(&transcript.handlers);
     }
 
-    pub(super) fn add_short_run(&mut self, run: &Run, transcript: &Transcript) {
-        self.short_runs += 1;
+    pub(super) fn add_short_run(&mut self, strategy: &'static str, run: &Run, transcript: &Transcript) {
+        *self.short_runs.entry(strategy).or_default() += 1;
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);
     }
@@ -146,9 +144,17 @@ impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "runs by strategy: {}", self.runs())?;
 
-        if self.short_runs + self.skipped_short_runs > 0 {
-            let runs = format::count(self.short_runs, "short run");
-            write!(f, "\nbetween them: {runs} with late messages ({})", STRAGGLERS.name)?;
+        if !self.short_runs.is_empty() || self.skipped_short_runs > 0 {
+            write!(
+                f,
+                "\nbetween them: {}",
+                format::count(self.short_runs.values().sum::<usize>(), "short run")
+            )?;
+        }
+        if !self.short_runs.is_empty() {
+            let counts: Vec<_> =
+                self.short_runs.iter().map(|(name, runs)| format!("{runs} {name}")).collect();
+            write!(f, " ({})", counts.join(", "))?;
         }
         if self.skipped_short_runs > 0 {
             write!(f, ", and {} that may have failed for lack of time or load", self.skipped_short_runs)?;

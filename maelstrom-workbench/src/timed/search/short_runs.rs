@@ -1,4 +1,4 @@
-//! The runs of `stragglers`, which are shorter than the test's own. They follow each run of a search, and do not count as its runs.
+//! Short runs: they last at most some seconds, follow each run of a search, and do not count as its runs.
 
 use std::{io, sync::Arc};
 
@@ -10,15 +10,64 @@ use crate::{
         record::{ProblemKind, Run},
         schedule::Schedule,
     },
-    timed::{config::ClusterOptions, control::with_faults_ended},
+    timed::{
+        config::ClusterOptions,
+        control::with_faults_ended,
+        strategy::{Named, OVERTAKING, STRAGGLERS, TIME_SCALES, Test},
+    },
 };
 
 /// What it takes to set up a run and to judge it, and to make one message late, in steps.
 const STEPS_OF_SET_UP: u64 = 100;
 const STEPS_OF_LATE_MESSAGE: u64 = 2;
 
-/// When exploring, the short runs after a run get at least these steps. A search of a tiny protocol then takes several times as long.
-const MIN_STEPS_WHEN_EXPLORING: u64 = 2_000;
+/// The steps of short runs, for each 100 steps of the run before them.
+const LATE_MESSAGES_PERCENT: u64 = 100;
+const LATE_MESSAGES_PERCENT_WHEN_EXPLORING: u64 = 240;
+const TIME_SCALES_PERCENT: u64 = 40;
+
+/// When exploring, a run counts as at least this many steps. A search of a tiny protocol then takes several times as long.
+const MIN_STEPS_WHEN_EXPLORING: u64 = 1_000;
+
+/// A strategy of short runs, with its share of a search.
+#[derive(Clone, Copy)]
+pub(super) struct Share {
+    pub(super) strategy: &'static Named,
+    percent: u64,
+    min_cost: u64,
+}
+
+impl Share {
+    /// Returns the shares of the strategies that suit a test.
+    pub(super) fn all(test: &Test, is_exploring: bool) -> Vec<Self> {
+        let suits = |strategy: &&Named| (strategy.lack)(test).is_none();
+
+        // Otherwise the two differ only in their clients, and one takes the place of the other.
+        let has_overtaking = is_exploring && suits(&OVERTAKING);
+        let has_stragglers = suits(&STRAGGLERS) && (!has_overtaking || test.may_add_overtaking());
+        let late: Vec<_> = has_stragglers
+            .then_some(STRAGGLERS)
+            .into_iter()
+            .chain(has_overtaking.then_some(OVERTAKING))
+            .collect();
+
+        let (percent, min_cost) = if is_exploring {
+            (LATE_MESSAGES_PERCENT_WHEN_EXPLORING, MIN_STEPS_WHEN_EXPLORING)
+        } else {
+            (LATE_MESSAGES_PERCENT, 0)
+        };
+        let of_late =
+            late.iter().map(|strategy| Self { strategy, percent: percent / late.len() as u64, min_cost });
+        let of_time_scales = Self { strategy: TIME_SCALES, percent: TIME_SCALES_PERCENT, min_cost };
+
+        of_late.chain(suits(&TIME_SCALES).then_some(of_time_scales)).collect()
+    }
+
+    /// Returns the steps that it gets after a run of this cost.
+    pub(super) fn steps_after(self, cost: u64) -> u64 {
+        cost.max(self.min_cost).saturating_mul(self.percent) / 100
+    }
+}
 
 /// The work for the short runs that follow one run. It is counted in steps, so that each machine makes the same runs.
 pub(super) struct Allowance {
@@ -51,13 +100,6 @@ impl Allowance {
 /// Returns the work that a run has taken, in steps.
 pub(super) fn cost_of(run: &Run) -> u64 {
     STEPS_OF_SET_UP + run.steps + STEPS_OF_LATE_MESSAGE * run.faults.messages.len() as u64
-}
-
-/// Returns the steps that `explore` gives to the short runs after a run of this cost.
-///
-/// The model checks get as many steps as the run. Short runs get as many as both, so they have half of the search, as in `find`.
-pub(super) fn steps_when_exploring(cost: u64) -> u64 {
-    cost.saturating_mul(2).max(MIN_STEPS_WHEN_EXPLORING)
 }
 
 /// Returns the seed of a short run that follows the run with this number. The very first has the seed of the search, as with each strategy.

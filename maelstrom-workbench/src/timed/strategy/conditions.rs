@@ -9,18 +9,25 @@ use crate::{
         nemesis::{FaultKind, Nemesis},
         tolerance::Tolerance,
     },
+    timed::config::ClusterOptions,
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.
 const MAX_RATE: f64 = 1_000_000.0;
 
+/// What a test lacks unless it [has a free load](Test::has_free_load).
+pub(super) const FREE_LOAD: &str = "a random load";
+
 /// The test that is searched.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Test {
     pub(crate) given: Conditions,
     pub(crate) tolerance: Tolerance,
     pub(crate) nodes: usize,
     pub(crate) has_ordered_links: bool,
+    /// Whether it leaves the number of clients open. Then each node has one.
+    pub(crate) may_add_clients: bool,
     /// Whether a scenario or a schedule gives the times of operations.
     pub(crate) is_scripted: bool,
     /// Whether a schedule gives the faults, too.
@@ -38,9 +45,47 @@ pub(crate) struct Conditions {
     pub(crate) time_limit: Duration,
     /// The mean latency.
     pub(crate) latency: Duration,
+    /// The number of clients beyond those of the test.
+    pub(crate) further_clients: usize,
 }
 
 impl Test {
+    /// Describes a test while its scenarios run, or else without them.
+    pub(crate) fn new(given: &ClusterOptions, survives: &[Nemesis], is_scenario_running: bool) -> Self {
+        let faults = [&given.nemeses[..], survives].concat();
+        let mut tolerance = Tolerance::new(faults, given.rate, given.time_limit);
+
+        // A scenario need not expect that calls time out.
+        if !is_scenario_running {
+            tolerance = tolerance.with_holds();
+        }
+        if let Some(max_delay) = given.max_delay {
+            tolerance = tolerance.with_max_delay(max_delay);
+        }
+
+        Self {
+            given: Conditions {
+                nemeses: given.nemeses.clone(),
+                steering: given.variation.steering.clone(),
+                rate: given.rate,
+                time_limit: given.time_limit,
+                latency: given.latency.mean,
+                further_clients: 0,
+            },
+            tolerance,
+            nodes: given.nodes.len(),
+            has_ordered_links: given.layout.ordered_links,
+            may_add_clients: given.may_add_clients,
+            is_scripted: is_scenario_running || given.schedule.is_some(),
+            has_schedule: given.schedule.is_some(),
+        }
+    }
+
+    /// Whether late messages may overtake each other, although the test has no fault that says so.
+    pub(crate) fn may_add_overtaking(&self) -> bool {
+        !self.has_ordered_links && !self.tolerance.has_reordering() && self.tolerance.has(FaultKind::Hold)
+    }
+
     /// Whether it has operations whose times a strategy may choose.
     pub(super) fn has_free_load(&self) -> bool {
         !self.is_scripted && self.given.rate > 0.0 && !self.given.time_limit.is_zero()
@@ -49,7 +94,7 @@ impl Test {
     /// Returns what it lacks for a strategy that cuts nodes off, if anything.
     pub(super) fn lack_for_cuts(&self) -> Option<&'static str> {
         if !self.has_free_load() {
-            Some("a random load without a scenario")
+            Some(FREE_LOAD)
         } else if self.nodes < 2 {
             Some("two nodes")
         } else if !self.tolerance.has(FaultKind::Hold) && !self.tolerance.has(FaultKind::Partition) {
@@ -89,8 +134,13 @@ impl Test {
 
     /// Returns the conditions for a strategy that causes all faults itself, under the test's own load.
     pub(super) fn under_strategy(&self, strategy: &'static Named) -> Conditions {
-        let steering = Steering { strategy, faults: self.tolerance.faults().to_vec() };
-        Conditions { nemeses: Vec::new(), steering: Some(steering), ..self.given }
+        Conditions { nemeses: Vec::new(), steering: Some(self.steering(strategy)), ..self.given }
+    }
+
+    /// Lets a strategy cause all the faults that the test allows.
+    pub(super) fn steering(&self, strategy: &'static Named) -> Steering {
+        let faults = self.tolerance.faults().to_vec();
+        Steering { strategy, faults, adds_overtaking: false, awaited_lateness: None }
     }
 }
 

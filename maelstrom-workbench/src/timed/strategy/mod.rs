@@ -1,6 +1,6 @@
 //! The strategies of a [search](crate::Simulation::find): ways to choose the load and the faults of a run.
 //!
-//! Each is a [`Strategy`] in a file of its own, but for those of [`handover`], which differ only in their settings.
+//! Each is a [`Strategy`] in a file of its own, but for those of [`handover`] and [`stragglers`], which differ only in their settings.
 //! None knows the messages of a protocol. Those that react to a run act through
 //! [`Controls`], which allow only what the nodes [tolerate](crate::harness::tolerance), and turn it into ordinary faults. So their runs are
 //! replayed, shrunk and drawn like any other.
@@ -23,6 +23,9 @@ mod priorities;
 mod reactor;
 mod stragglers;
 mod swarm;
+mod time_scales;
+
+use std::time::Duration;
 
 use self::controls::Controls;
 pub(crate) use self::{
@@ -35,8 +38,9 @@ pub(crate) use self::{
     plain::PLAIN,
     priorities::PRIORITIES,
     reactor::{Admission, Reactor, Surroundings},
-    stragglers::STRAGGLERS,
+    stragglers::{OVERTAKING, STRAGGLERS},
     swarm::SWARM,
+    time_scales::TIME_SCALES,
 };
 use crate::{
     base::random::Stream,
@@ -82,6 +86,10 @@ trait Strategy {
 pub struct Steering {
     pub(crate) strategy: &'static Named,
     pub(crate) faults: Vec<Nemesis>,
+    /// Whether late messages overtake each other, although none of those faults says so.
+    pub(crate) adds_overtaking: bool,
+    /// The lateness of messages for which the run's kills wait, if they wait for any. No message is later.
+    pub(crate) awaited_lateness: Option<Duration>,
 }
 
 /// Something that has happened in a run. Nodes are given by their indices.
@@ -127,6 +135,15 @@ pub(crate) struct Named {
 }
 
 impl Named {
+    /// Whether it makes short runs, which follow the other runs of a search.
+    pub(crate) fn is_short(&self) -> bool {
+        self.makes_messages_late() || self == TIME_SCALES
+    }
+
+    pub(crate) fn makes_messages_late(&self) -> bool {
+        self == STRAGGLERS || self == OVERTAKING
+    }
+
     /// Draws the conditions of a run.
     pub(crate) fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
         let mut conditions = (self.draw)(random).conditions(test, random);
@@ -149,7 +166,7 @@ impl PartialEq for Named {
 impl Eq for Named {}
 
 /// All strategies, also the retired ones.
-pub(crate) const ALL: [&Named; 15] = [
+pub(crate) const ALL: [&Named; 17] = [
     PLAIN,
     SWARM,
     AFTER_ACK,
@@ -165,6 +182,8 @@ pub(crate) const ALL: [&Named; 15] = [
     GAPS,
     PRIORITIES,
     STRAGGLERS,
+    OVERTAKING,
+    TIME_SCALES,
 ];
 
 /// Returns the strategy with this name.

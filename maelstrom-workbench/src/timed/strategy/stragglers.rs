@@ -2,18 +2,24 @@
 //!
 //! A hold treats all messages of a link alike, and `reordering` delays a message by some milliseconds. Many bugs need one message to
 //! arrive after a timeout, while others are in time.
+//!
+//! `overtaking` also takes the two freedoms of `explore`: messages overtake each other, and each node has two clients.
 
 use std::time::Duration;
 
-use super::{Conditions, Controls, Named, Strategy, Test};
+use super::{Conditions, Controls, Named, Strategy, Test, conditions::FREE_LOAD};
 use crate::{
     base::random::Stream,
-    harness::nemesis::{Fate, FaultKind},
+    harness::nemesis::{Fate, FaultKind, Nemesis},
 };
 
-pub(crate) const STRAGGLERS: &Named = &Named { name: "stragglers", lack, draw };
+pub(crate) const STRAGGLERS: &Named =
+    &Named { name: "stragglers", lack, draw: |random| draw(STRAGGLERS, random) };
+pub(crate) const OVERTAKING: &Named =
+    &Named { name: "overtaking", lack: lack_of_freedom, draw: |random| draw(OVERTAKING, random) };
 
 struct Stragglers {
+    named: &'static Named,
     /// The share of the messages that are late. A bug needs several late ones, and several that are not.
     share: f64,
     /// The timeouts of protocols differ, so runs differ in it too.
@@ -24,8 +30,19 @@ fn lack(test: &Test) -> Option<&'static str> {
     test.lack_for_cuts().or((!test.tolerance.has(FaultKind::Hold)).then_some("nodes that survive delays"))
 }
 
-fn draw(random: &mut Stream) -> Box<dyn Strategy> {
+fn lack_of_freedom(test: &Test) -> Option<&'static str> {
+    if !test.has_free_load() {
+        Some(FREE_LOAD)
+    } else if !test.may_add_overtaking() && !test.may_add_clients {
+        Some("a test that leaves the order of messages or the number of clients open")
+    } else {
+        None
+    }
+}
+
+fn draw(named: &'static Named, random: &mut Stream) -> Box<dyn Strategy> {
     Box::new(Stragglers {
+        named,
         share: random.one_of(&[0.3, 0.5, 0.65]),
         max_lateness: Duration::from_millis(random.one_of(&[200, 600, 2_000])),
     })
@@ -34,7 +51,8 @@ fn draw(random: &mut Stream) -> Box<dyn Strategy> {
 impl Strategy for Stragglers {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
         let time_limit = test.given.time_limit.min(Duration::from_secs(random.one_of(&[3, 10])));
-        let mut conditions = Conditions { time_limit, ..test.under_strategy(STRAGGLERS) };
+        let mut conditions = Conditions { time_limit, ..test.under_strategy(self.named) };
+        let mut steering = test.steering(self.named);
 
         // Some bugs also need a node to be gone, but other faults hide some races.
         if random.coin() {
@@ -42,8 +60,15 @@ impl Strategy for Stragglers {
             for fault in test.tolerance.faults_beside_late_messages(self.max_lateness) {
                 conditions.set(fault.interval_at_most(interval));
             }
+            steering.awaited_lateness = test.tolerance.calm_recovery().map(|_| self.max_lateness);
         }
-        conditions
+
+        if self.named == OVERTAKING {
+            steering.adds_overtaking = test.may_add_overtaking();
+            conditions.further_clients = if test.may_add_clients { test.nodes } else { 0 };
+            slow_down_services(&mut conditions, test, random);
+        }
+        Conditions { steering: Some(steering), ..conditions }
     }
 
     fn chooses_fates(&self) -> bool {
@@ -52,5 +77,18 @@ impl Strategy for Stragglers {
 
     fn fate(&mut self, link: [usize; 2], controls: &mut Controls<'_>) -> Option<Fate> {
         if controls.chance(self.share) { controls.make_late(link, self.max_lateness) } else { None }
+    }
+}
+
+/// Only messages between nodes are made late. So half of the runs have more latency, and reorder the messages of services. Otherwise
+/// the operations of a node that only asks a service would hardly ever overlap.
+fn slow_down_services(conditions: &mut Conditions, test: &Test, random: &mut Stream) {
+    if !test.tolerance.allows_more_latency() || random.coin() {
+        return;
+    }
+
+    conditions.latency += Duration::from_millis(random.one_of(&[0, 5, 25]));
+    if !test.has_ordered_links {
+        conditions.set(Nemesis::reordering().with_services());
     }
 }

@@ -1,16 +1,20 @@
-//! `explore` does both searches, and an assumption binds every mode.
+//! `explore` makes the runs of `find`, and an assumption binds every mode.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use expect_test::expect;
 use maelstrom::{Context, Later, Reply, Timer};
-use maelstrom_workbench::{Bounds, ClusterView, Simulation, checker::Verdict, nemesis::Nemesis};
+use maelstrom_workbench::{
+    Bounds, ClusterView, Simulation,
+    checker::{RequiredAvailability, Verdict},
+    nemesis::Nemesis,
+};
 
 use crate::support::panics::panic_of;
 
 const STAMPS: u8 = 6;
 
-/// Sends numbered stamps at once. It goes wrong only if they arrive in one order, which no latency gives.
+/// Sends numbered stamps at once. No latency changes their order.
 #[derive(Debug, Default, Hash)]
 struct Clerk {
     arrived: Vec<u8>,
@@ -51,38 +55,25 @@ fn clerk() -> Simulation<Clerk> {
     Simulation::<Clerk>::without_model().nodes(1).load(|clerk, _| clerk.begin().into())
 }
 
-fn story_of(failure: &str) -> String {
-    let lines = failure.lines().take_while(|line| !line.trim_start().starts_with("reproduce"));
-    lines.map(|line| line.split(" at maelstrom-workbench/").next().unwrap()).collect::<Vec<_>>().join("\n")
+#[test]
+fn a_state_that_only_a_short_run_reaches_counts() {
+    let test = clerk().sometimes("a stamp is overtaken", |nodes| !nodes[0].arrived.is_sorted());
+
+    assert_eq!(test.find(20).unreached(), Some("a stamp is overtaken"));
+    assert_eq!(test.explore(20).unreached(), None);
 }
 
 #[test]
-fn a_check_finds_what_no_run_does_and_prints_the_call_that_repeats_it() {
+fn no_time_passes_beyond_the_run() {
+    let test = clerk().time_limit(Duration::from_millis(100)).recovery_time(Duration::from_millis(100));
     let test =
-        clerk().always("the order is not the fatal one", |nodes| nodes[0].arrived != [3, 0, 5, 1, 4, 2]);
-    assert_eq!(test.find(300).verdict(), Verdict::Valid);
+        test.client_timeout(Duration::from_millis(100)).availability(RequiredAvailability::AtLeast(0.0));
+    let test = test.always("the reminder is not due", |nodes| {
+        nodes[0].reminder.is_none() || !nodes[0].waiting.is_empty()
+    });
 
-    let report = test.explore(300);
-    assert_eq!(report.verdict(), Verdict::Invalid);
-    assert_eq!(report.violated_property(), Some("the order is not the fatal one"));
-
-    let failure = story_of(&panic_of(|| report.assert_valid()));
-    expect![[r#"
-        the Clerk test fails in this order of 7 steps, and in no shorter one:
-           0. the clients choose their operations
-           0. all nodes share one clock
-           0. the nodes first run for 1002 ms, with seed 0
-           1. c0 → n0: begin
-           2. n0 → n0: stamp {"number":3}
-           3. n0 → n0: stamp {"number":0}
-           4. n0 → n0: stamp {"number":5}
-           5. n0 → n0: stamp {"number":1}
-           6. n0 → n0: stamp {"number":4}
-           7. n0 → n0: stamp {"number":2}
-          so the invariant "the order is not the fatal one" is violated after the last step
-            n0: Clerk { arrived: [3, 0, 5, 1, 4, 2], waiting: {0: Reply}, reminder: Some(Timer { pending: true }) }
-          2514 states were searched
-          repeat the search: `.every_order(Bounds::default().timers(0).after(Duration::from_millis(1002)).synchronized_clocks().operations(2))`"#]].assert_eq(&failure);
+    assert_ne!(test.explore(20).verdict(), Verdict::Invalid);
+    assert_eq!(test.every_order(Bounds::default().operations(1).timers(1)).verdict(), Verdict::Invalid);
 }
 
 #[test]
@@ -95,7 +86,7 @@ fn a_failing_run_is_the_one_of_find() {
 }
 
 #[test]
-fn no_check_has_a_fault_that_the_test_has_not_declared() {
+fn no_run_has_a_fault_that_the_test_has_not_declared() {
     let test = || {
         clerk()
             .always("no stamp comes twice", |nodes| {
@@ -114,7 +105,7 @@ fn no_check_has_a_fault_that_the_test_has_not_declared() {
 }
 
 #[test]
-fn a_test_that_cannot_be_model_checked_gets_its_runs() {
+fn a_test_with_a_schedule_gets_its_runs() {
     let schedule = clerk().always("true", |_| true).run_seed(0).schedule;
     assert_eq!(clerk().always("true", |_| true).schedule(schedule).explore(3).verdict(), Verdict::Valid);
 }

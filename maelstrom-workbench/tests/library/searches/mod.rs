@@ -1,14 +1,15 @@
 //! The search for rare failures.
 
+mod after_scenarios;
 mod excuses;
 mod exploring;
 mod final_checks;
+mod freedoms;
 mod handler_coverage;
 mod idle_nodes;
+mod kills;
 mod lost_replies;
 mod overload;
-mod rungs;
 mod search;
 mod stragglers;
 mod tolerance;
-mod untimed_orders;

@@ -264,5 +264,5 @@ fn a_pass_counts_its_short_runs_apart() {
 
     assert_eq!(coverage.summary(), "no failure in 20 runs");
     assert_eq!(coverage.runs_by_strategy().map(|(_, runs)| runs).sum::<u64>(), 20);
-    assert!(coverage.to_string().contains(" short runs with late messages"), "{coverage}");
+    assert!(coverage.to_string().contains(" stragglers)"), "{coverage}");
 }

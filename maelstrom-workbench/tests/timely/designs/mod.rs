@@ -5,8 +5,10 @@ mod batches;
 mod detector;
 mod detour;
 mod head_start;
+mod in_order;
 mod lease;
 mod lock;
+mod one_slot;
 mod single_writer;
 mod slow_start;
 mod stamps;
@@ -23,7 +25,7 @@ use super::{
 
 const ALL_LINK_FAULTS: &[FaultKind] = &[LOSS, DUPLICATES, REORDERING, FaultKind::Partition];
 
-pub(super) static DESIGNS: [Design; 14] = [
+pub(super) static DESIGNS: [Design; 16] = [
     design("design: a primary drops a late backup", Bounded, &[DUPLICATES, REORDERING], backup::test),
     design("design: batched acknowledgements", Bounded, &[DUPLICATES, REORDERING], batches::test),
     design("design: a failure detector", Bounded, &[DUPLICATES, REORDERING], detector::test),
@@ -41,6 +43,8 @@ pub(super) static DESIGNS: [Design; 14] = [
         ALL_LINK_FAULTS,
         head_start::test_of_start,
     ),
+    design("design: copies on ordered links", Any, &[LOSS, REORDERING, FaultKind::Partition], in_order::test),
+    design("design: one slot for a client", Any, ALL_LINK_FAULTS, one_slot::test),
     design("design: a lease from its grant", Bounded, &[LOSS, REORDERING], lease::test_from_grant),
     design("design: a lease from its request", Any, ALL_LINK_FAULTS, lease::test_from_request),
     design("design: a lock that a scenario times", Bounded, &[], lock::test),

@@ -34,5 +34,5 @@ impl Tickets {
 
 pub(super) fn test(setting: &Setting) -> Box<dyn Test> {
     let test = Simulation::<Dispenser>::model::<Tickets>().nodes(setting.nodes - 1).concurrency(1);
-    setting.complete(test, |dispenser, _| dispenser.take())
+    setting.without_rival_scenario().complete(test, |dispenser, _| dispenser.take())
 }

@@ -66,6 +66,7 @@ impl Clients {
         let scenarios = scripts.clients.iter().filter(|script| script.is_scenario()).count();
         self.histories =
             Histories::new(scripted, scenarios, self.count(scripts), tracking, self.setup.bounds.clients);
+        self.histories.has_setup_client = self.setup.setup_script.is_some();
 
         self.origin = scripts.origin;
         self.are_choosing = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();
@@ -137,7 +138,8 @@ impl Clients {
         match self.setup.oracle {
             // After a prefix the model's state is unknown, so only the whole history can be checked.
             Oracle::Calls { model: Some(create), .. } if self.setup.prefix.is_none() => {
-                Tracking::Linearizations(Box::new(create().independent_by(self.setup.independent_by.clone())))
+                let model = create().independent_by(self.setup.independent_by.clone());
+                Tracking::Linearizations(Box::new(model.without(self.setup.outside_model.clone())))
             }
             Oracle::EveryHistory => Tracking::Events(sessions),
             Oracle::WholeRun if has_final_phase => Tracking::Events(sessions),

@@ -3,20 +3,20 @@
 //!
 //! A node's clock catches up only when it is about to make a step, which saves the states in between.
 //!
-//! [`warm_up`] follows it before the first step of a trace, and [`trace_end`] after the last. From its [`log`] come the
-//! report and the [`explanation`] of a failure, in which a [`repetition`] is told once. A replay also notes its [`timing`].
+//! [`setup_script`] and [`warm_up`] follow it before the first step of a trace, and [`trace_end`] after the last. From its [`log`] come the
+//! report and the [`explanation`] of a failure, in which a [`repetition`] is told once.
 
 mod explanation;
 mod log;
 mod repetition;
-mod timing;
+mod setup_script;
 mod trace_end;
 mod warm_up;
 
 use std::time::Duration;
 
+pub(crate) use self::log::RecoveryLog;
 pub(super) use self::trace_end::ReportedBy;
-pub(crate) use self::{log::RecoveryLog, timing::FairTiming};
 use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
     harness::{
@@ -322,57 +322,13 @@ impl<'s> FairRun<'s> {
     }
 
     fn deliver_oldest(&mut self, max_deliveries: usize) -> Result<(), Stop> {
-        let (mut hops, mut left_in_hop) = (0, 0);
-
         for _ in 0..max_deliveries {
             let Some(&oldest) = self.state.in_flight.first() else { break };
-
-            if left_in_hop == 0 {
-                hops += 1;
-                left_in_hop = self.state.in_flight.len();
-            }
-            left_in_hop -= 1;
-
-            let precedes_due_timer = self.note_timing(oldest, hops);
-            let delivered = self.deliver(Action::Deliver(oldest), oldest);
-
-            // Only a property of several nodes can see that order, and only at this moment.
-            if let Some(timing) =
-                self.space.fair_timing.as_mut().filter(|_| precedes_due_timer && delivered.is_err())
-            {
-                timing.add_arrival(hops, Duration::ZERO);
-            }
-            delivered?;
+            self.deliver(Action::Deliver(oldest), oldest)?;
         }
 
         self.scheduler.is_busy = !self.state.in_flight.is_empty();
         Ok(())
-    }
-
-    /// Tells a replay how near the next timer is when a message between servers arrives. Returns whether one is due
-    /// already at another node than the receiver, whose own timer fires first.
-    fn note_timing(&mut self, message: MessageId, hops: u32) -> bool {
-        let StateSpace { fair_timing: Some(timing), servers, messages, .. } = &mut *self.space else {
-            return false;
-        };
-        let SchedulerState { now, ref node_times, .. } = self.scheduler;
-
-        let Message { src, dest, .. } = *messages.get(message);
-        if src.is_client() || dest.is_client() {
-            return false;
-        }
-
-        let timers = servers.node_indices().filter_map(|node| {
-            let due = node_times[node.index()].saturating_add(servers.timer(&self.state, node)?);
-            Some((node, due.saturating_sub(now)))
-        });
-        let (due, later): (Vec<_>, Vec<_>) = timers.partition(|(_, wait)| wait.is_zero());
-
-        let earlier_hops = if now.is_zero() { timing.hops_of_trace } else { 0 };
-        if let Some(next) = later.into_iter().map(|(_, wait)| wait).min() {
-            timing.add_arrival(earlier_hops + hops, next);
-        }
-        due.into_iter().any(|(node, _)| Address::Node(node) != dest)
     }
 
     /// Returns whether a timer was due before the end.

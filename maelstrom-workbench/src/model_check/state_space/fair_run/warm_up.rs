@@ -14,15 +14,16 @@ use crate::model_check::{
 };
 
 impl FairRun<'_> {
-    /// Lets the nodes run without clients. Returns the state after that, and the defect if one has ended it early.
+    /// Runs the test's setup, and then lets the nodes run without clients. Returns the state after that, and the defect if one has ended it early.
     /// The warm-up also ends early if the search must stop.
     pub(crate) fn warm_up(mut self, WarmUp { time, seed }: WarmUp) -> (State, Option<Defect>) {
         self.scheduler.seed = Some(seed);
 
-        let defect = match self.run_for(time) {
+        let defect = match self.run_setup_script(seed).and_then(|()| self.run_for(time)) {
             Err(Stop::Violation(Violation::Defect(Defect::DuringRecovery(defect)))) => {
                 Some(Defect::DuringWarmUp { defect, time: self.now() })
             }
+            Err(Stop::Violation(Violation::Defect(of_setup))) => Some(of_setup),
             _ => None,
         };
         (self.state, defect)

@@ -19,7 +19,6 @@ use crate::{
         participant::{NodePlan, RunningNode, RunningServices, Shown, init_of},
         setup::{MAX_RUNNING, Setup},
         violation::Defect,
-        warning::SearchWarning,
     },
 };
 
@@ -30,8 +29,6 @@ pub(in crate::model_check) struct Servers {
     pub(crate) nodes: Vec<LocalSteps>,
     services: LocalSteps,
     pub(crate) rosters: Rosters,
-    /// The number of steps that were made, whether executed or looked up.
-    lookups: usize,
 }
 
 impl Servers {
@@ -46,7 +43,7 @@ impl Servers {
 
         let services = services_table(Rc::clone(&setup));
         let rosters = Rosters::new(setup.roster(), setup.bounds);
-        Self { setup, merging, nodes, services, rosters, lookups: 0 }
+        Self { setup, merging, nodes, services, rosters }
     }
 
     #[inline]
@@ -69,7 +66,6 @@ impl Servers {
             Address::Client(_) => unreachable!("the states of clients are part of the history"),
         };
 
-        self.lookups += 1;
         let step = table.step(*local, input, messages);
         let has_changed = step.to != *local;
         *local = step.to;
@@ -285,20 +281,13 @@ impl Servers {
     }
 
     /// See [`Noticed::warnings`].
-    pub(crate) fn noticed_warnings(&self, is_complete: bool) -> Vec<SearchWarning> {
+    pub(crate) fn noticed_warnings(&self, is_complete: bool) -> Vec<String> {
         Noticed::warnings(self.nodes.iter().map(|table| &table.noticed), is_complete)
     }
 
     /// Repeats the inputs of each node's newest state, to see whether it diverges.
     pub(crate) fn repeat_last_paths(&mut self, messages: &Messages) {
         self.nodes.iter_mut().for_each(|table| table.repeat_last_path(messages));
-    }
-}
-
-/// A check has several spaces, for its passes, its audit, its walks and its replays. Each adds its part of the work.
-impl Drop for Servers {
-    fn drop(&mut self) {
-        self.setup.test.work.add(self.executed_steps(), self.lookups);
     }
 }
 

@@ -108,7 +108,7 @@ impl LiveRun {
     /// If a program can't be started, or a file or pipe can't be used.
     pub fn run(self, store: &Store, tell: Box<dyn FnMut(News)>) -> io::Result<LiveRecord> {
         // The protocol is unknown, so there is no set-up, load or model.
-        let workload = Typed { name: Self::WORKLOAD, model: None, independent_by: None, load: None };
+        let workload = Typed::new(Self::WORKLOAD, None);
         let processes = self.processes(store, &workload)?;
 
         let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);

@@ -89,7 +89,7 @@ impl<'w> Clients<'w> {
             requests: PendingRequests::default(),
             retries: BTreeSet::new(),
             replies: Replies::default(),
-            scenario: config.scenario.then(|| ScenarioClients::new(transport.network.open_client())),
+            scenario: config.has_scripts().then(|| ScenarioClients::new(transport.network.open_client())),
             callers: None,
         }
     }

@@ -203,14 +203,19 @@ impl ScenarioClients {
     }
 
     /// Returns a warning for each operation of the workload that the scenario has performed behind its checker's back.
-    pub(crate) fn unrecorded_operations(&self, history: &History) -> impl Iterator<Item = String> {
+    pub(crate) fn unrecorded_operations(
+        &self,
+        history: &History,
+        config: &ClusterOptions,
+    ) -> impl Iterator<Item = String> {
+        let sender = if config.setup.is_some() { "the setup or a scenario" } else { "the scenario" };
         let operations = self
             .unrecorded
             .iter()
             .filter(|kind| history.outline().invocations().any(|(it, _)| *it.f == ***kind));
 
-        operations.map(|kind| {
-            format!("the scenario sent `{kind}`, but beside a workload its calls are not in the history, so the checker does not know of it")
+        operations.map(move |kind| {
+            format!("{sender} sent `{kind}`, but beside a workload its calls are not in the history, so the checker does not know of it")
         })
     }
 

@@ -18,12 +18,12 @@ use self::{recovery_clock::RecoveryClock, workers::FreeWorkers};
 use crate::{
     base::{
         history::Operation,
-        layout::{Layout, Roster},
+        layout::Roster,
         random::{Stream, Streams},
     },
     harness::{
         derived::{Caller, DerivedCalls},
-        nemesis::{Fate, Fault, FaultGenerator, FaultKind, MessageFault},
+        nemesis::{Fate, Fault, FaultGenerator, FaultKind, MessageFault, Nemesis},
         network::Inboxes,
         schedule::{Schedule, Scheduled, Step},
         workload::{Generator, GeneratorContext, Op, Workload},
@@ -34,6 +34,9 @@ use crate::{
         strategy::{Reactor, Surroundings},
     },
 };
+
+/// The faults that follow the scenarios begin this long after the earlier ones have ended, so that no end is taken for theirs.
+const HANDOVER: Duration = Duration::from_micros(1);
 
 /// The main phase. Times count from its beginning.
 pub(crate) struct MainPhase {
@@ -51,6 +54,8 @@ pub(crate) struct MainPhase {
     faults: VecDeque<(Duration, Fault)>,
     /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
     first_fault: Option<Duration>,
+    /// See [`RunRules`](crate::timed::config::RunRules).
+    kills_take_turns: bool,
     rate: f64,
     time_limit: Duration,
     /// The time until which it lasts even without operations and faults.
@@ -107,20 +112,9 @@ impl MainPhase {
             };
             (Ops::Drawn(Box::new(ops)), VecDeque::new())
         };
-        // A schedule has its own faults.
-        let recurring = config.nemeses.iter().filter(|_| config.schedule.is_none());
-        let steering = config.variation.steering.as_ref().filter(|_| config.schedule.is_none());
-
-        let generators = recurring
-            .map(|nemesis| {
-                FaultGenerator::new(*nemesis, config.opening(nemesis), streams).compat(config.compat)
-            })
-            .collect();
         let scenario_workers =
-            if config.scenario && !config.layout.has_administration { config.nodes.len() } else { 0 };
-        let tolerance = config.tolerance();
-        let recovery = RecoveryClock::new(tolerance.calm_recovery());
-        let reactor = steering.map(|steering| Reactor::new(steering, tolerance, config.time_limit, streams));
+            if config.has_scripts() && !config.layout.has_administration { config.nodes.len() } else { 0 };
+        let recovery = RecoveryClock::new(config.tolerance().calm_recovery());
 
         let scheduled_end = config.schedule.as_ref().and_then(|schedule| schedule.end);
         let without_load = (config.rate <= 0.0).then_some(config.time_limit);
@@ -129,19 +123,50 @@ impl MainPhase {
             start: Duration::ZERO,
             recovery,
             workers: FreeWorkers::new(config.concurrency - scenario_workers, roster),
-            reactor: reactor.map(Box::new),
+            reactor: None,
             ops,
             derived: None,
-            generators,
+            generators: Vec::new(),
             faults,
             first_fault: None,
+            kills_take_turns: config.rules().kills_take_turns,
             rate: config.rate,
             time_limit: config.time_limit,
             idle_until: scheduled_end.or(without_load).unwrap_or_default(),
         };
 
-        phase.find_first_fault();
+        // A schedule has its own faults.
+        match &config.variation.during_scenarios {
+            _ if config.schedule.is_some() => phase.find_first_fault(),
+            Some(own) => phase.begin_recurring(own, config, Duration::ZERO),
+            None => phase.begin_faults(config, Duration::ZERO),
+        }
         phase
+    }
+
+    /// Replaces the test's own faults by those of a search, if that has waited for the scenarios.
+    pub(crate) fn follow_scenarios(&mut self, config: &ClusterOptions, elapsed: Duration) {
+        if config.variation.during_scenarios.is_some() {
+            self.faults.extend(self.generators.iter().filter_map(|it| Some((elapsed, it.end()?))));
+            self.begin_faults(config, elapsed + HANDOVER);
+        }
+    }
+
+    fn begin_faults(&mut self, config: &ClusterOptions, start: Duration) {
+        let steering = config.variation.steering.as_ref();
+
+        self.reactor = steering.map(|steering| Box::new(Reactor::new(steering, config)));
+        self.begin_recurring(&config.nemeses, config, start);
+    }
+
+    fn begin_recurring(&mut self, nemeses: &[Nemesis], config: &ClusterOptions, start: Duration) {
+        let generator = |nemesis: &Nemesis| {
+            let generator = FaultGenerator::new(*nemesis, config.opening(nemesis), Streams::new(config.seed));
+            generator.compat(config.compat).beginning_at(start)
+        };
+
+        self.generators = nemeses.iter().map(generator).collect();
+        self.find_first_fault();
     }
 
     /// Converts a time of the run to one of the main phase.
@@ -229,11 +254,13 @@ impl MainPhase {
     }
 
     /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
-    pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
+    pub(crate) fn may_copy(&self, config: &ClusterOptions) -> bool {
         let is_copy = |step: &Fault| matches!(step, Fault::Message(MessageFault { fate: Fate::Copy(_), .. }));
-        let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
+        let by_strategy = config.variation.steering.is_some()
+            && config.schedule.is_none()
+            && config.tolerance().has_duplicates();
 
-        (by_strategy && !layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
+        (by_strategy && !config.layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
     }
 
     /// The time at which the next operation or fault is due.
@@ -257,7 +284,11 @@ impl MainPhase {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;
         self.workers.cursor += 1;
         let all_up_since = self.recovery.since();
-        let generator = self.generators.iter_mut().find(|it| it.due(all_up_since) == Some(due));
+
+        // All kills wait for the same recovery, so the first declared would always win.
+        let mut ready = self.generators.iter_mut().filter(|it| it.due(all_up_since) == Some(due));
+        let generator =
+            if self.kills_take_turns { ready.min_by_key(|it| it.drawn_time()) } else { ready.next() };
         let fault = match generator {
             Some(generator) => generator.next(due, roster),
             None => self.faults.pop_front().map(|(_, fault)| fault),

@@ -36,6 +36,10 @@ pub(crate) enum Phase {
     Handshake,
     /// Nodes answer the workload's set-up request.
     SetUp { missing: usize },
+    /// The test's own setup runs, at most until this time.
+    SetupScript { until: Duration },
+    /// The main phase is about to begin.
+    Ready,
     /// Clients perform operations, and the nemesis causes faults.
     Main,
     /// Outstanding operations are completed.

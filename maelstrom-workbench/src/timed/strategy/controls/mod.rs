@@ -44,6 +44,8 @@ pub(super) struct State {
     senders: VecDeque<usize>,
     /// The time of the last kill.
     killed_at: Option<Duration>,
+    /// See [`Steering`](super::Steering).
+    pub(super) awaited_lateness: Option<Duration>,
 }
 
 /// A node that is isolated from all others.
@@ -85,6 +87,7 @@ impl State {
             bystanders: Vec::new(),
             senders: VecDeque::new(),
             killed_at: None,
+            awaited_lateness: None,
         }
     }
 
@@ -292,8 +295,8 @@ impl<'c> Controls<'c> {
         self.order(wait, Order::Fault(Fault::Message(fault)));
     }
 
-    /// Returns a fate that makes a message late by a random time of less than `max_lateness`, and within the main phase. Others
-    /// overtake it only if the test names reordering.
+    /// Returns a fate that makes a message late by a random time of less than `max_lateness`, and within the main phase. If kills wait
+    /// for a lateness, that takes the place of `max_lateness`. Other messages overtake it only if the nodes tolerate that.
     pub(super) fn make_late(&mut self, link: [usize; 2], max_lateness: Duration) -> Option<Fate> {
         let Surroundings { now, all_up_since, roster, .. } = self.run;
         let tolerance = &self.state.tolerance;
@@ -304,8 +307,9 @@ impl<'c> Controls<'c> {
             return None;
         }
 
+        let max_lateness = self.state.awaited_lateness.unwrap_or(max_lateness);
         let longest = tolerance.max_lateness(link, roster)?.min(max_lateness).min(rest);
-        let may_overtake = tolerance.has_reordering();
+        let may_overtake = tolerance.has_reordering() || tolerance.adds_overtaking;
 
         let latency = self.round_trip() / 2 + self.state.random.uniform(longest);
         Some(if may_overtake { Fate::Delay(latency) } else { Fate::Hold { latency } })

@@ -6,6 +6,7 @@ mod broken_crdts;
 mod broken_rafts;
 mod broken_stores;
 mod handler_coverage;
+mod published_designs;
 mod raft_mishaps;
 mod raft_sizes;
 mod recorded_sessions;

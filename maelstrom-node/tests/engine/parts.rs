@@ -1,6 +1,11 @@
 //! Nodes made of parts.
 
-use std::{cell::RefCell, thread, time::Duration};
+use std::{
+    cell::RefCell,
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+    thread,
+    time::Duration,
+};
 
 use maelstrom::{
     Context, Error, NodeId, Part, RawMessage, Result, Timer,
@@ -282,4 +287,40 @@ fn the_debug_output_of_a_node_contains_its_parts() {
     let node = office();
     let desk = format!("{:?}", node.state().inner);
     assert_eq!(desk, "Desk { journal: Part, asker: Asker { answers: RefCell { value: [] } } }");
+}
+
+#[derive(Default, Hash)]
+struct Tally(u64);
+
+#[maelstrom::node]
+impl Tally {
+    #[rpc]
+    fn count(&mut self) {
+        self.0 += 1;
+    }
+}
+
+#[derive(Default, Hash)]
+struct Tallies {
+    tally: Part<Tally>,
+}
+
+#[maelstrom::node(parts(tally: Tally))]
+impl Tallies {}
+
+#[test]
+fn a_part_has_the_hash_of_its_node() {
+    let hash_after = |counts| {
+        let mut node = TestNode::<Tallies>::new("n1", ["n1"]);
+        for _ in 0..counts {
+            node.request(json!({"type": "count"})).unwrap();
+        }
+
+        // A shared borrow does not hide it.
+        let _borrowed = node.state().tally.borrow();
+        BuildHasherDefault::<DefaultHasher>::new().hash_one(node.state())
+    };
+
+    assert_eq!(hash_after(1), hash_after(1));
+    assert_ne!(hash_after(1), hash_after(2));
 }

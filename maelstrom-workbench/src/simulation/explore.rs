@@ -17,9 +17,9 @@ use crate::{
     },
 };
 
-const OVERTAKING_MESSAGES: &str = "it needs a message that overtakes another of its link; if the nodes rely on the order of \
+const OVERTAKING_MESSAGES: &str = "a message that overtakes another of its link; if the nodes rely on the order of \
                                    each link, declare that with `.ordered_links()`";
-const TWO_CLIENTS: &str = "it needs two clients at one node; if the nodes rely on a single one, declare that with \
+const TWO_CLIENTS: &str = "two clients at one node; if the nodes rely on a single one, declare that with \
                            `.clients_per_node(1)`";
 
 impl<N: Node> Simulation<N> {
@@ -28,7 +28,7 @@ impl<N: Node> Simulation<N> {
     ///
     /// | Freedom | Ruled out by |
     /// | --- | --- |
-    /// | Messages overtake each other, within [`max_delay`](Self::max_delay). | [`ordered_links`](Self::ordered_links) |
+    /// | Messages of nodes and services overtake each other, within [`max_delay`](Self::max_delay). | [`ordered_links`](Self::ordered_links) |
     /// | Each node has two clients. | [`clients_per_node`](Self::clients_per_node), [`concurrency`](Self::concurrency) |
     ///
     /// If a failure needs one of them, it says so.
@@ -55,8 +55,8 @@ impl<N: Node> Simulation<N> {
 }
 
 impl TestDefinition {
-    /// Returns a remark for each freedom without which a failing run passes. `config` has made that run.
-    pub(super) fn freedoms_needed_by(&self, run: &Run, config: &ClusterOptions) -> Vec<String> {
+    /// Returns each freedom without which a failing run passes, with the declaration that removes it. `config` has made that run.
+    pub(super) fn freedoms_needed_by(&self, run: &Run, config: &ClusterOptions) -> Vec<&'static str> {
         let Some(failure) = Failure::of(run).filter(|_| self.strategy == OVERTAKING) else {
             return Vec::new();
         };
@@ -76,13 +76,13 @@ impl TestDefinition {
             if still_fails(ordered.clone()) {
                 config = ordered;
             } else {
-                needed.push(OVERTAKING_MESSAGES.to_owned());
+                needed.push(OVERTAKING_MESSAGES);
             }
         }
         if let Some(schedule) = self.with_own_clients(&run.schedule)
             && !still_fails(config.replaying(schedule))
         {
-            needed.push(TWO_CLIENTS.to_owned());
+            needed.push(TWO_CLIENTS);
         }
         needed
     }

@@ -13,6 +13,9 @@ use crate::{
     },
 };
 
+/// Why a test proves nothing whose model has got no operation.
+pub(crate) const IDLE_MODEL: &str = "all operations are outside the model, so it has checked nothing";
+
 /// A function that checks a history, given the field by which operations are independent.
 pub(crate) type CheckModel = fn(&History, Option<&str>, &Options) -> CheckResult;
 
@@ -71,6 +74,10 @@ impl Workload for Typed {
         let is_outside = |invocation: &Operation| self.outside_model.iter().any(|f| **f == *invocation.f);
         let inside = (!self.outside_model.is_empty()).then(|| history.without_operations(is_outside));
 
+        if inside.as_ref().is_some_and(|inside| inside.outline().client_operations().next().is_none()) {
+            return CheckResult::new(Verdict::Unknown, [("model", Value::Null)])
+                .explain(Some(IDLE_MODEL.to_owned()));
+        }
         check(inside.as_ref().unwrap_or(history), self.independent_by.as_deref(), options)
     }
 }

@@ -13,6 +13,7 @@ use crate::{
     harness::{
         checker::{Verdict, Warning},
         record::Run,
+        workload::IDLE_MODEL,
     },
     model_check::{
         Oracle, Setup,
@@ -103,6 +104,11 @@ impl Evidence {
     /// Returns why a complete search without a counterexample is not valid, or else warnings about it.
     pub(crate) fn assess(&self, setup: &Setup) -> Result<Vec<String>, Doubt> {
         let mut warnings: Vec<String> = self.uncompared_errors.iter().cloned().collect();
+
+        let inside = self.tally.sum(|asked| !setup.outside_model.iter().any(|f| **f == *asked.f));
+        if inside.count == 0 && !setup.outside_model.is_empty() {
+            return Err(Doubt::MissingEvidence { reason: IDLE_MODEL.to_owned(), trace: None });
+        }
 
         // Scenarios may expect some of their calls to be refused.
         let has_only_scenarios = matches!(setup.oracle, Oracle::Calls { has_load: false, .. });

@@ -139,10 +139,13 @@ impl ScenarioRun {
         self.deadline =
             self.engines.iter().filter_map(Engine::deadline).min().and_then(|at| started_at.checked_add(at));
 
-        if self.kind == ScriptKind::Setup && !self.faults.take().is_empty() {
-            return Some(Err(
-                "the setup causes a fault or changes a node, which only a scenario may do".to_owned()
-            ));
+        if self.kind == ScriptKind::Setup
+            && let Some(fault) = self.faults.take().first()
+        {
+            return Some(Err(format!(
+                "the setup causes the fault `{}`, which only a scenario may do",
+                fault.name()
+            )));
         }
 
         let noun = self.kind.noun();

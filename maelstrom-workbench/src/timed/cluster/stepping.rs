@@ -241,7 +241,11 @@ impl Cluster<'_> {
 
     fn end_setup(&mut self) {
         self.time_out_calls(|_, _| false);
-        self.clients.close_keyed_operations(&mut self.recording);
+
+        // A scenario may repeat a key of the setup.
+        if !self.config.scenario {
+            self.clients.close_keyed_operations(&mut self.recording);
+        }
         self.recording.run.setup_end = SetupEnd { time: self.now(), entries: self.run().history.len() };
         self.phases.current = Phase::Ready;
     }

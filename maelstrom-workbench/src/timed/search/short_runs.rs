@@ -23,7 +23,7 @@ const STEPS_OF_LATE_MESSAGE: u64 = 2;
 
 /// The steps of short runs, for each 100 steps of the run before them.
 const LATE_MESSAGES_PERCENT: u64 = 100;
-const LATE_MESSAGES_PERCENT_WHEN_EXPLORING: u64 = 240;
+const LATE_MESSAGES_PERCENT_WHEN_EXPLORING: u64 = 300;
 const TIME_SCALES_PERCENT: u64 = 40;
 
 /// When exploring, a run counts as at least this many steps. A search of a tiny protocol then takes several times as long.

@@ -9,7 +9,6 @@ use crate::{
         nemesis::{FaultKind, Nemesis},
         tolerance::Tolerance,
     },
-    timed::config::ClusterOptions,
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.
@@ -50,37 +49,6 @@ pub(crate) struct Conditions {
 }
 
 impl Test {
-    /// Describes a test while its scenarios run, or else without them.
-    pub(crate) fn new(given: &ClusterOptions, survives: &[Nemesis], is_scenario_running: bool) -> Self {
-        let faults = [&given.nemeses[..], survives].concat();
-        let mut tolerance = Tolerance::new(faults, given.rate, given.time_limit);
-
-        // A scenario need not expect that calls time out.
-        if !is_scenario_running {
-            tolerance = tolerance.with_holds();
-        }
-        if let Some(max_delay) = given.max_delay {
-            tolerance = tolerance.with_max_delay(max_delay);
-        }
-
-        Self {
-            given: Conditions {
-                nemeses: given.nemeses.clone(),
-                steering: given.variation.steering.clone(),
-                rate: given.rate,
-                time_limit: given.time_limit,
-                latency: given.latency.mean,
-                further_clients: 0,
-            },
-            tolerance,
-            nodes: given.nodes.len(),
-            has_ordered_links: given.layout.ordered_links,
-            may_add_clients: given.may_add_clients,
-            is_scripted: is_scenario_running || given.schedule.is_some(),
-            has_schedule: given.schedule.is_some(),
-        }
-    }
-
     /// Whether late messages may overtake each other, although the test has no fault that says so.
     pub(crate) fn may_add_overtaking(&self) -> bool {
         !self.has_ordered_links && !self.tolerance.has_reordering() && self.tolerance.has(FaultKind::Hold)

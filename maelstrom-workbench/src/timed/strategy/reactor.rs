@@ -14,8 +14,8 @@ use crate::{
     harness::{
         nemesis::{Fault, MessageFault},
         network::{Inboxes, Latency},
+        tolerance::Tolerance,
     },
-    timed::config::ClusterOptions,
 };
 
 /// A strategy that reacts to a run.
@@ -53,12 +53,17 @@ pub(crate) enum Admission {
 }
 
 impl Reactor {
-    pub(crate) fn new(steering: &Steering, config: &ClusterOptions) -> Self {
-        let mut random = Streams::new(config.seed).stream(&format!("strategy.{}", steering.strategy.name));
+    pub(crate) fn new(
+        steering: &Steering,
+        tolerance: Tolerance,
+        time_limit: Duration,
+        streams: Streams,
+    ) -> Self {
+        let mut random = streams.stream(&format!("strategy.{}", steering.strategy.name));
         let strategy = (steering.strategy.draw)(&mut random);
 
-        let mut state = State::new(config.tolerance(), config.time_limit, random);
-        state.awaited_lateness = steering.awaited_lateness.filter(|_| config.rules().kills_take_turns);
+        let mut state = State::new(tolerance, time_limit, random);
+        state.awaited_lateness = steering.awaited_lateness;
 
         Self { strategy, state, has_started: false, has_reads: false, aims: Aims::default() }
     }

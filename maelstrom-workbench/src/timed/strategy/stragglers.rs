@@ -3,7 +3,7 @@
 //! A hold treats all messages of a link alike, and `reordering` delays a message by some milliseconds. Many bugs need one message to
 //! arrive after a timeout, while others are in time.
 //!
-//! `overtaking` also takes the two freedoms of `explore`: messages overtake each other, and each node has two clients.
+//! `overtaking` also takes the two freedoms of `explore`: messages overtake each other, and in some runs each node has two clients.
 
 use std::time::Duration;
 
@@ -65,8 +65,7 @@ impl Strategy for Stragglers {
 
         if self.named == OVERTAKING {
             steering.adds_overtaking = test.may_add_overtaking();
-            conditions.further_clients = if test.may_add_clients { test.nodes } else { 0 };
-            slow_down_services(&mut conditions, test, random);
+            take_freedoms(&mut conditions, test, random);
         }
         Conditions { steering: Some(steering), ..conditions }
     }
@@ -80,15 +79,21 @@ impl Strategy for Stragglers {
     }
 }
 
-/// Only messages between nodes are made late. So half of the runs have more latency, and reorder the messages of services. Otherwise
-/// the operations of a node that only asks a service would hardly ever overlap.
-fn slow_down_services(conditions: &mut Conditions, test: &Test, random: &mut Stream) {
+/// Adds what the freedoms need besides late messages between nodes.
+fn take_freedoms(conditions: &mut Conditions, test: &Test, random: &mut Stream) {
+    // More operations at once also make a run longer, and most bugs need none.
+    let has_two_clients = test.may_add_clients && random.below(3) == 0;
+    conditions.further_clients = if has_two_clients { test.nodes } else { 0 };
+
     if !test.tolerance.allows_more_latency() || random.coin() {
         return;
     }
 
-    conditions.latency += Duration::from_millis(random.one_of(&[0, 5, 25]));
-    if !test.has_ordered_links {
+    // Otherwise the operations of a node that only asks a service would hardly ever overlap.
+    if has_two_clients {
+        conditions.latency += Duration::from_millis(random.one_of(&[5, 25]));
+    }
+    if test.may_add_overtaking() {
         conditions.set(Nemesis::reordering().with_services());
     }
 }

@@ -112,6 +112,7 @@ fn what_a_model_cannot_judge_is_unknown_and_says_why() {
     assert!(incomplete.contains("value"), "{incomplete}");
     assert_eq!(
         error(("read", r#"{"key":1}"#, Kind::Ok, "null"), Some("account")),
-        "`read` has no field `account`, by which operations are independent"
+        "`read` has no field `account`, by which operations are independent; if it changes nothing that the model \
+         specifies, add `.outside_model([\"read\"])`"
     );
 }

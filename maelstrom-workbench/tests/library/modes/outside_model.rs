@@ -93,3 +93,11 @@ fn a_misspelt_name_and_one_of_the_model_are_refused() {
         "`outside_model` names `swap`, but the model handles that: remove the name or the handler"
     );
 }
+
+#[test]
+fn a_model_that_gets_no_operation_shows_nothing() {
+    let test =
+        Simulation::<Store<false>>::model::<Model>().nodes(1).load(|store, _| store.rebalance().into());
+
+    assert_eq!(verdicts(&test.outside_model(["rebalance"])), [Verdict::Unknown; 3]);
+}

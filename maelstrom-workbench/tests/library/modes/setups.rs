@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use expect_test::expect;
-use maelstrom::{Context, Error, Handle, Result};
-use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis, workload::UniqueIds};
+use maelstrom::{Context, Durable, Error, Handle, Result};
+use maelstrom_workbench::{
+    Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis, workload::UniqueIds,
+};
 
 use crate::support::{captured::visible_warnings, panics::panic_of, register::Model};
 
@@ -114,7 +116,21 @@ fn the_model_gets_its_operations() {
 fn a_counterexample_shows_its_calls_and_replays() {
     let result = store(true).every_order(Bounds::default().operations(2));
     let text = result.to_string();
-    expect![[""]].assert_eq(text.rsplit_once('\n').unwrap().0);
+    expect![[r#"
+        the Store test fails in this order of 2 steps, and in no shorter one:
+           0. the clients choose their operations
+           0. the nodes first run for 0 ms, with seed 0
+              ↳ the setup sent write {"value":8} to n0, and got error {"code":11,"text":"not ready"}
+              ↳ the setup sent write {"value":8} to n0, and got error {"code":11,"text":"not ready"}
+              ↳ the setup sent write {"value":8} to n0, and got error {"code":11,"text":"not ready"}
+              ↳ the setup sent write {"value":8} to n0, and got write_ok
+              ↳ the setup sent write {"value":9} to n1, and got write_ok
+           1. c0 → n0: write {"value":0}
+              ↳ n0 → c0: write_ok
+           2. c1 → n1: read
+              ↳ n1 → c1: read_ok {"value":9}
+          so c1 (at n1) got {"value":9} from `read` at 12 ms, but given the operations before and during it, the reply could only be {"value":0}; up to there, the history would be linearizable without the `write {"value":0}` by c0 (at n0) that ended at 11 ms
+          ignored      `time_limit` (for timed runs; `Bounds` set the faults and limits here)"#]].assert_eq(text.rsplit_once('\n').unwrap().0);
 
     let steps = result.failure.unwrap().steps.join("\n");
     assert_eq!(store(true).in_order(&steps).verdict(), Verdict::Invalid);
@@ -157,7 +173,7 @@ fn a_schedule_repeats_each_run_of_a_search() {
 #[test]
 fn a_schedule_from_before_it_is_refused_with_a_remedy() {
     let mut schedule = without_setup(false).run_seed(0).schedule;
-    expect![[""]].assert_eq(&panic_of(|| store(false).schedule(schedule.clone()).run()));
+    expect!["the schedule has an operation of worker 0, but the setup needs its last 2 workers. If it is from before the test had a setup, add 2 to its `concurrency`"].assert_eq(&panic_of(|| store(false).schedule(schedule.clone()).run()));
 
     schedule.concurrency += 2;
     assert_eq!(
@@ -174,7 +190,8 @@ fn a_schedule_that_outlasts_the_test_gets_a_warning() {
     else {
         return;
     };
-    expect![[""]].assert_eq(&warnings.join("\n"));
+    expect!["the `time_limit` of 3s leaves out 11 operations of the schedule"]
+        .assert_eq(&warnings.join("\n"));
 }
 
 #[test]
@@ -188,6 +205,44 @@ fn its_success_is_no_evidence_for_the_load() {
 
     assert_eq!(verdicts(&test).map(|verdict| verdict == Verdict::Valid), [false; 3]);
     assert!(panic_of(|| test.find(40).assert_valid()).contains("as no operation succeeded"));
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Total(u64);
+
+#[maelstrom::node]
+impl Total {
+    #[rpc(reply(total))]
+    fn add(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[derive(Debug, Default, Hash)]
+struct Till {
+    total: Durable<u64>,
+}
+
+#[maelstrom::node(atomic, durable(total), idempotency_ttl = 60s)]
+impl Till {
+    #[rpc(reply(total))]
+    fn add(&mut self) -> u64 {
+        *self.total += 1;
+        *self.total
+    }
+}
+
+#[test]
+fn a_key_that_a_scenario_repeats_is_one_operation() {
+    let add = async |cluster: TestCluster<Till>| {
+        assert_eq!(cluster.client("n0").add().idempotency_key("first").await?, 1);
+        Ok(())
+    };
+    let test = Simulation::<Till>::model::<Total>().nodes(1).setup(add).scenario(add);
+
+    test.run().assert_valid();
+    test.every_order(Bounds::default()).assert_valid();
 }
 
 #[test]
@@ -216,7 +271,7 @@ fn a_setup_that_fails_says_so_in_every_mode() {
                 cluster.kill("n1").await;
                 Ok(())
             }),
-            "the setup causes a fault or changes a node, which only a scenario may do",
+            "the setup causes the fault `kill`, which only a scenario may do",
         ),
     ];
 

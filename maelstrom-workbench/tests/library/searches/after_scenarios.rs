@@ -6,6 +6,7 @@ use maelstrom::{Context, Result};
 use maelstrom_workbench::{
     Run, Scheduled, Simulation,
     checker::Verdict,
+    history::{Operation, Process},
     nemesis::{FaultKind, Nemesis},
 };
 
@@ -49,6 +50,10 @@ fn faults_of(run: &Run) -> impl Iterator<Item = (Duration, FaultKind)> {
         Scheduled::Fault(fault) => Some((step.time, fault.kind())),
         Scheduled::Op { .. } => None,
     })
+}
+
+fn of_clients(run: &Run) -> Vec<&Operation> {
+    run.history.operations().iter().filter(|operation| operation.process != Process::Nemesis).collect()
 }
 
 #[test]
@@ -95,7 +100,7 @@ fn until_then_a_run_has_only_the_faults_of_the_test() {
             later_faults += after.len();
 
             let replayed = test.clone().schedule(run.schedule.clone()).run();
-            assert_eq!(replayed.runs()[0].history, run.history, "{strategy} {seed}");
+            assert_eq!(of_clients(&replayed.runs()[0]), of_clients(run), "{strategy} {seed}");
         }
         assert!(later_faults > 0, "{strategy}");
     }

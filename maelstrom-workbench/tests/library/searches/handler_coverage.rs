@@ -235,6 +235,6 @@ impl Recovering {
 fn a_handler_has_run_if_it_did_in_any_run() {
     let simulation = echoes::<Recovering>().survives([Nemesis::kills()]);
 
-    assert_eq!(coverage(simulation.clone(), 1).unrun_handlers(), ["Recovering::recover"]);
+    assert_eq!(coverage(echoes::<Recovering>(), 30).unrun_handlers(), ["Recovering::recover"]);
     assert!(coverage(simulation, 30).unrun_handlers().is_empty());
 }

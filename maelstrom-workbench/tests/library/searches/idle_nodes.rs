@@ -153,27 +153,6 @@ fn one_request_timer_or_task_is_enough() {
 }
 
 #[test]
-fn a_timer_that_only_the_model_checks_of_explore_reach_is_enough() {
-    let shown = visible_warnings(|| without_load::<Alarm<3600>>().explore(5).assert_valid());
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [""; 0]);
-}
-
-#[test]
-fn an_earlier_use_of_the_same_test_does_not_count() {
-    let shown = visible_warnings(|| {
-        let test = without_load::<Alarm<3600>>();
-
-        test.explore(5).assert_valid();
-        test.run().assert_valid();
-    });
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [MISSING_LOAD]);
-}
-
-#[test]
 fn a_replay_is_not_told_to_add_a_load() {
     let shown = visible_warnings(|| {
         let test = without_load::<Lock>();

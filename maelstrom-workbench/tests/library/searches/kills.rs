@@ -6,7 +6,7 @@ use maelstrom::Context;
 use maelstrom_workbench::{
     Run, Scheduled, Simulation,
     checker::Verdict,
-    nemesis::{Fault, FaultKind, Nemesis},
+    nemesis::{Fate, Fault, FaultKind, MessageFault, Nemesis},
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -103,7 +103,9 @@ fn no_message_is_late_in_the_recovery_before_a_kill() {
 
         for (time, fault) in faults_of(&run) {
             match fault {
-                Fault::Message(late) => disturbances.push((time, time + late.fate.latency().unwrap())),
+                Fault::Message(MessageFault { fate: Fate::Hold { latency, .. }, .. }) => {
+                    disturbances.push((time, time + *latency));
+                }
                 Fault::End(FaultKind::Kill) => last_restart = Some(time),
                 Fault::Kill { .. } => {
                     let Some(restart) = last_restart else { continue };

@@ -60,7 +60,7 @@ fn a_search_that_finds_nothing_says_what_it_has_covered() {
         [
             "runs by strategy: 11 plain, 3 swarm, 2 after-ack, 1 new-leader, 1 late-message, 1 lone-writes, \
              3 priorities",
-            "between them: 24 short runs with late messages (stragglers)",
+            "between them: 24 short runs (24 stragglers)",
             "not used: late-copies, for lack of nodes that survive duplication",
             "not used: amnesia and before-reply, for lack of nodes that survive kills",
             "not used: gaps, for lack of nodes that survive partitions",

@@ -153,9 +153,17 @@ impl MainPhase {
     }
 
     fn begin_faults(&mut self, config: &ClusterOptions, start: Duration) {
-        let steering = config.variation.steering.as_ref();
+        self.reactor = config.variation.steering.clone().map(|mut steering| {
+            // Saved steps of the earlier rules must meet the same lateness again.
+            steering.awaited_lateness = steering.awaited_lateness.filter(|_| config.rules().kills_take_turns);
 
-        self.reactor = steering.map(|steering| Box::new(Reactor::new(steering, config)));
+            Box::new(Reactor::new(
+                &steering,
+                config.tolerance(),
+                config.time_limit,
+                Streams::new(config.seed),
+            ))
+        });
         self.begin_recurring(&config.nemeses, config, start);
     }
 

@@ -209,6 +209,9 @@ impl Phases {
         // A replay has to get past this instant.
         let elapsed = main_phase.elapsed(recording.now) + Duration::from_nanos(1);
 
+        if let Phase::SetupScript { .. } = self.current {
+            recording.run.setup_end.entries = recording.run.history.len();
+        }
         self.record_end(elapsed, main_phase, config, recording);
         self.current = end;
     }

@@ -9,5 +9,6 @@ pub mod cart;
 pub mod locks;
 pub mod queue;
 pub mod registry;
+pub mod shards;
 pub mod two_phase_commit;
 pub mod upgrade;

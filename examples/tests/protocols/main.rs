@@ -7,5 +7,6 @@ mod cart;
 mod locks;
 mod queue;
 mod registry;
+mod shards;
 mod two_phase_commit;
 mod upgrade;

@@ -91,12 +91,21 @@ pub enum Cause {
     UnservedAtEnd,
     /// All operations at a node timed out.
     SilentNode,
+    /// A node replied to no repetition of a request, although all faults had ended.
+    NoReply,
 }
 
 impl Cause {
     /// Returns the cause of a result, if code can depend on it.
     pub fn of(result: &CheckResult) -> Option<Self> {
         result.cause
+    }
+
+    /// Returns an unknown result that has this cause.
+    pub fn unknown(self, explanation: String) -> CheckResult {
+        CheckResult::new(Verdict::Unknown, [("error", explanation.as_str().into())])
+            .explain(Some(explanation))
+            .caused_by(Some(self))
     }
 
     /// Whether a result has this cause.

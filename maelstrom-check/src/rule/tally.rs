@@ -198,6 +198,11 @@ impl Outcomes {
         self.count > 0 && !self.has_success()
     }
 
+    /// Whether any got a reply in time.
+    pub fn has_reply(&self) -> bool {
+        self.best != Outcome::NoReply
+    }
+
     /// Whether any succeeded, or was refused for the state.
     pub fn is_served(&self) -> bool {
         self.best >= Outcome::Refused

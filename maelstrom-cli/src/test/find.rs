@@ -80,13 +80,15 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     });
 
     let signal = interrupt.signal();
-    let found = match (found, signal) {
+    let mut found = match (found, signal) {
         (Err(_), Some(signal)) => {
             println!("the search with seed {} was interrupted in its first run", plan.cluster.seed);
             return Ok(Status::Interrupted(signal));
         }
         (found, _) => found?,
     };
+    found.warn_of_skipped_runs(&|seed, strategy| format!("`--seed {seed} --strategy {strategy} --find 1`"));
+
     // A signal goes on to cut the diagnosis short. A later one has to end the step debugger.
     let _interrupt = signal.map(|_| interrupt);
 

@@ -1,6 +1,4 @@
-//! Whether the nodes of a test have done anything but start. If not, its properties were never tried.
-//!
-//! The warning is only printed. It is not among the warnings of a run or of a model check, which a test may assert to be empty.
+//! Whether the nodes of a test have done anything but start. If not, its properties were never tried, and its verdict is unknown.
 
 use std::{
     fmt, mem,
@@ -16,7 +14,7 @@ use std::{
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Activity(Arc<AtomicBool>);
 
-/// The warning that no handler or timer has run, by its likely cause.
+/// The finding that no handler or timer has run, by its likely cause.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Idleness {
     /// The test has no load.

@@ -13,6 +13,9 @@ use crate::{
 /// The default time for the cluster to recover before liveness is checked and final operations begin.
 pub(crate) const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
+/// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
+pub(crate) const MAX_HOPS_OF_REPLY: u32 = 100;
+
 /// The length of the final phase, unless a test of `kafka` lets its clients wait longer. Later operations are not begun.
 pub const FINAL_PHASE_LIMIT: Duration = Duration::from_secs(10);
 

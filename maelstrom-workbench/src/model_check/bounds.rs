@@ -3,15 +3,19 @@
 use std::time::Duration;
 
 use crate::{
-    base::layout::NodeChange,
+    base::layout::{NodeChange, role_of},
+    harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
     model_check::trace::{Outcome, Settings, WarmUp},
 };
 
 /// The number of kinds of changes.
 pub(super) const CHANGES: usize = NodeChange::ALL.len();
 
-/// The bounds of a model check. By default, nothing happens but deliveries, in every order, and one
-/// [upgrade](Self::upgrades) and one [join](Self::joins) if the test declares versions or spare nodes.
+/// The bounds of a model check. By default, messages are delivered in every order, and a trace can have one of each fault
+/// that the test declares: a [kill](Self::kills), a [lost](Self::losses) message for partitions or loss, a
+/// [duplicate](Self::duplicates), a [lost disk](Self::disk_losses) and a [leave](Self::leaves). If these faults wait for a
+/// [recovery](crate::nemesis::Nemesis::recovery), a trace takes only one node down. Once you set the bound of any fault, such as
+/// `kills(0)`, the others are 0. One [upgrade](Self::upgrades) and one [join](Self::joins) stay, if the test has versions or spare nodes.
 ///
 /// Each bound applies to a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
 /// and any time. Each bound multiplies the number of states, so begin with small numbers.
@@ -27,6 +31,7 @@ pub struct Bounds {
     /// For each [`NodeChange`], if it was set.
     pub(super) changes: [Option<u8>; CHANGES],
     pub(super) faults_at: Option<&'static str>,
+    pub(super) faults: FaultBounds,
     /// Whether changes keep the rules of [`Roster::candidates`](crate::layout::Roster::candidates).
     pub(super) has_careful_operator: bool,
     pub(super) outcomes: u16,
@@ -47,6 +52,19 @@ pub struct Bounds {
     pub(super) walks: u64,
     /// The limit that the user has set.
     pub(super) time: Option<Duration>,
+}
+
+/// Where the bounds of faults come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FaultBounds {
+    Unset,
+    /// The user has set one.
+    Named,
+    /// They follow from the faults of the test, which also say what they hit.
+    Declared {
+        /// Whether a kill, a lost disk or a leave has no other change of a node beside it, since a trace has no time to recover.
+        has_single_outage: bool,
+    },
 }
 
 /// Whether the messages of clients take time.
@@ -78,6 +96,7 @@ impl Default for Bounds {
             duplicates: 0,
             changes: [None; CHANGES],
             faults_at: None,
+            faults: FaultBounds::Unset,
             has_careful_operator: true,
             outcomes: 1,
             after: Duration::ZERO,
@@ -151,7 +170,53 @@ impl Bounds {
 
     fn with_change(mut self, change: NodeChange, bound: u8) -> Self {
         self.changes[change as usize] = Some(bound);
-        self
+        Self { faults: FaultBounds::Named, ..self }
+    }
+
+    /// Allows one of each of these faults, unless a bound of a fault is set. A search does not run the administration that a test
+    /// has for its changes of nodes.
+    pub(crate) fn with_declared_faults(
+        mut self,
+        faults: &[Nemesis],
+        nodes: &[String],
+        has_administration: bool,
+    ) -> Self {
+        if self.faults != FaultBounds::Unset {
+            return self;
+        }
+
+        let changes_nodes = |fault: &&Nemesis| matches!(fault.kind, FaultKind::Kill | FaultKind::Node(_));
+        let has_single_outage =
+            faults.iter().filter(changes_nodes).any(|fault| !fault.time_to_recover().is_zero());
+
+        for fault in faults {
+            let is_target = |node: &&String| fault.aimed_at().is_none_or(|role| role_of(node) == role);
+
+            match fault.kind {
+                FaultKind::Kill if fault.target_count(nodes.iter().filter(is_target).count()) > 0 => {
+                    self.kills = 1
+                }
+                FaultKind::Partition | FaultKind::OneWay | FaultKind::Messages(LinkFaultKind::Loss) => {
+                    self.losses = 1
+                }
+                FaultKind::Messages(LinkFaultKind::Duplicate) => self.duplicates = 1,
+                FaultKind::Node(change) if !has_administration => self.changes[change as usize] = Some(1),
+                _ => {}
+            }
+        }
+
+        // No partition separates a node from itself.
+        self.has_local_losses &= self.losses == 0
+            || faults.iter().any(|fault| fault.kind == FaultKind::Messages(LinkFaultKind::Loss));
+        Self { faults: FaultBounds::Declared { has_single_outage }, ..self }
+    }
+
+    pub(crate) fn names_faults(self) -> bool {
+        self.faults == FaultBounds::Named
+    }
+
+    pub(super) fn has_single_outage(self) -> bool {
+        self.faults == FaultBounds::Declared { has_single_outage: true }
     }
 
     /// Begins the search after the nodes have run for some time, so that its few timers and steps are not spent
@@ -189,7 +254,7 @@ impl Bounds {
     /// gets that time, regardless of `timers`.
     #[must_use]
     pub fn kills(self, kills: u8) -> Self {
-        Self { kills, ..self }
+        Self { kills, faults: FaultBounds::Named, ..self }
     }
 
     /// Sets how many times a node can restart as its [next version](crate::Simulation::upgrade), with its storage.
@@ -235,7 +300,7 @@ impl Bounds {
     /// Sets how many messages between nodes can be lost.
     #[must_use]
     pub fn losses(self, losses: u8) -> Self {
-        Self { losses, ..self }
+        Self { losses, faults: FaultBounds::Named, ..self }
     }
 
     /// Lets [`losses`](Self::losses) spare the messages that a node sends to itself, as a partition does.
@@ -247,7 +312,7 @@ impl Bounds {
     /// Sets how many messages between nodes can be delivered twice.
     #[must_use]
     pub fn duplicates(self, duplicates: u8) -> Self {
-        Self { duplicates, ..self }
+        Self { duplicates, faults: FaultBounds::Named, ..self }
     }
 
     /// Sets how many outcomes are tried for each step in which a node draws from

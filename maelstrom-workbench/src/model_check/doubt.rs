@@ -41,6 +41,10 @@ pub(crate) enum Doubt {
     SilentNode { node: String },
     /// A version or a role did not serve the requests that it got. The text says which.
     UnservingNodes(String),
+    /// States were merged by a `Debug` that may leave something out.
+    HandwrittenDebug { node: String },
+    /// A request that may not block has got no reply, without any fault. The text says which.
+    Stuck(String),
     /// A client's script reached its end in no history. In some it may have given up with an error.
     UnfinishedClient { client: String, error: Option<String> },
     /// A signal has ended the search.
@@ -135,7 +139,12 @@ impl fmt::Display for Doubt {
                 write!(out, "{node} replied to no request in any trace")
             }
             Self::EndedEarly(text) => write!(out, "{text}, and no trace was left to judge"),
-            Self::UnservingNodes(text) | Self::UnfitModel(text) => out.write_str(text),
+            Self::UnservingNodes(text) | Self::UnfitModel(text) | Self::Stuck(text) => out.write_str(text),
+            Self::HandwrittenDebug { node } => write!(
+                out,
+                "states with the same `Debug` were merged, but that of `{node}` is written by hand, and may leave something out. \
+                 Derive `Debug` or `Hash`, or name all that matters in a `.fingerprint(…)`"
+            ),
             #[cfg(all(unix, feature = "programs"))]
             Self::Interrupted => out.write_str("the orders that it had not tried may fail"),
             Self::Limit(limit) => limit.fmt(out),

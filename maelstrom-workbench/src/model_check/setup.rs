@@ -16,6 +16,7 @@ use crate::{
     },
     harness::{
         checker::Options,
+        nemesis::Nemesis,
         node::StartNode,
         properties::Property,
         workload::{Domain, Workload},
@@ -48,6 +49,8 @@ pub(crate) struct TestSpec {
     pub(crate) load_domains: Arc<LoadDomains>,
     /// The longest time that a message takes, if that is bounded.
     pub(crate) max_transit: Option<Duration>,
+    /// Those of `nemesis` and `survives`.
+    pub(crate) declared_faults: Vec<Nemesis>,
 }
 
 pub(crate) struct Setup {
@@ -101,7 +104,14 @@ impl TestSpec {
         config: ClusterOptions,
         checks: Options,
     ) -> Self {
-        Self { workload, config, checks, load_domains: Arc::default(), max_transit: None }
+        Self {
+            workload,
+            config,
+            checks,
+            load_domains: Arc::default(),
+            max_transit: None,
+            declared_faults: Vec::new(),
+        }
     }
 
     /// Checks that the cluster has the role that the bounds name.

@@ -165,7 +165,11 @@ impl TestDefinition {
         // A derived test names what it has not tested, and a schedule takes the place of any load.
         let is_watched = !self.has_derived_load() && self.config.schedule.is_none();
 
-        Self { activity: is_watched.then(Activity::default), ..self.clone() }
+        let mut test = Self { activity: is_watched.then(Activity::default), ..self.clone() };
+        if let Operations::Typed(typed) = &mut test.operations {
+            typed.one_way = self.config.schedule.is_none().then(Arc::default);
+        }
+        test
     }
 
     /// Returns the warning, if its nodes are known to have done nothing so far.
@@ -173,6 +177,15 @@ impl TestDefinition {
         let cause = if self.has_no_load() { Idleness::MissingLoad } else { Idleness::UnusedLoad };
 
         self.activity.as_ref()?.is_idle().then_some(cause)
+    }
+
+    /// Says what its runs have left untested, however valid each of them is.
+    pub(super) fn doubt(&self) -> Option<String> {
+        let one_way = match &self.operations {
+            Operations::Typed(typed) => typed.one_way.as_ref(),
+            Operations::Workload(_) => None,
+        };
+        self.idleness().map(|idleness| idleness.to_string()).or_else(|| one_way?.doubt())
     }
 
     /// Whether it has a scenario or a setup.

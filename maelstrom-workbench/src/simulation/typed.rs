@@ -13,8 +13,8 @@ use super::{
 use crate::{
     base::random::Stream,
     harness::{
-        checker::{Model, check_model},
-        workload::{CheckModel, Typed},
+        checker::{Model, StartModel, start_model},
+        workload::Typed,
     },
     model_check::Specification,
     timed::backend::{Scenario, ScenarioControls, ScenarioError},
@@ -38,7 +38,7 @@ impl<N: Node> Simulation<N> {
     /// Calls with the same idempotency key are one operation, so only the first reply is checked. The exception is a handler that is a read
     /// of an `atomic` node in each version that the test runs. The node ignores the key of such a call, so every reply is checked.
     pub fn model<M: Model>() -> Self {
-        let mut simulation = Self::typed(Some(check_model::<M>));
+        let mut simulation = Self::typed(Some(start_model::<M>));
         simulation.test.specification = Some(Specification::new::<M>);
         simulation.test.messages_of_model = Some(M::MESSAGES);
         simulation
@@ -49,7 +49,7 @@ impl<N: Node> Simulation<N> {
         Self::typed(None)
     }
 
-    fn typed(model: Option<CheckModel>) -> Self {
+    fn typed(model: Option<StartModel>) -> Self {
         let name = N::MESSAGES.wrapped.map_or_else(short_type_name::<N>, |service| service.name);
         Self::with_operations(Operations::Typed(Typed::new(name, model)))
     }

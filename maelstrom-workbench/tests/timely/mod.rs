@@ -73,7 +73,7 @@ fn check(seed: u64, results: &Mutex<Results>) {
     let explored = protocol.test.explore(RUNS_OF_EXPLORE);
 
     // So many runs take long, and matter only to tell who is to blame.
-    let found = is_invalid(&explored).then(|| protocol.test.find(RUNS_OF_FIND));
+    let found = has_failed(&explored).then(|| protocol.test.find(RUNS_OF_FIND));
     let outcomes = outcomes(&explored);
 
     let mut results = results.lock().expect("no worker panics with the lock");
@@ -82,7 +82,7 @@ fn check(seed: u64, results: &Mutex<Results>) {
     }
 
     if let Some(found) = found {
-        let (failures, report) = if is_invalid(&found) {
+        let (failures, report) = if has_failed(&found) {
             (&mut results.failed_runs, &found)
         } else {
             (&mut results.false_alarms, &explored)
@@ -94,8 +94,10 @@ fn check(seed: u64, results: &Mutex<Results>) {
     }
 }
 
-fn is_invalid(report: &Report) -> bool {
-    report.verdict() == Verdict::Invalid
+/// Whether it has found a bug, or a node that hangs. Other unknown verdicts only lack evidence.
+fn has_failed(report: &Report) -> bool {
+    let mut results = report.first_failure().into_iter().flat_map(|run| &run.check_results);
+    report.verdict() == Verdict::Invalid || results.any(|(name, _)| name == "replies")
 }
 
 fn outcomes(report: &Report) -> Vec<&'static str> {

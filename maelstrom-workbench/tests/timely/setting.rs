@@ -169,6 +169,11 @@ impl Setting {
         Self { clients, ..self.clone() }
     }
 
+    /// Returns the setting for a design whose own nodes go down.
+    pub(super) fn without_assumption(&self) -> Self {
+        Self { assumes_no_kill: false, ..self.clone() }
+    }
+
     /// Completes a design's test, with clients that make the given call.
     pub(super) fn complete<N: Node, C: IntoFuture + Into<AnyCall>>(
         &self,

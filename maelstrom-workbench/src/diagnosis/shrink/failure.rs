@@ -5,13 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::__private::{Cause, anomaly_of, rule::has_witness};
+use maelstrom_check::__private::{Cause, anomaly_of};
 
 use crate::{
     Value,
     harness::{
         checker::{CheckResult, Evidence},
-        record::{ProblemKind, Run},
+        record::{ProblemKind, Run, shows_failure},
     },
 };
 
@@ -32,7 +32,7 @@ impl Failure {
             return Some(Self::Problems { first: first.kind.clone(), kinds });
         }
 
-        let (name, result) = run.check_results.iter().find(|(name, result)| has_witness(name, result))?;
+        let (name, result) = run.check_results.iter().find(|(name, result)| shows_failure(name, result))?;
         let explained = anomaly_of(result.evidence()).map(str::to_owned);
         Some(Self::Checker { name: name.clone(), explained, kinds: kinds(result) })
     }
@@ -85,11 +85,11 @@ impl Failure {
 /// Takes the explanations from a smaller run that are no reasons of the `original` one, such as that no `read` is left.
 pub(crate) fn drop_new_findings(smaller: &mut Run, original: &Run) {
     let was_reason = |checker: &str| {
-        original.check_results.iter().any(|(name, result)| name == checker && has_witness(name, result))
+        original.check_results.iter().any(|(name, result)| name == checker && shows_failure(name, result))
     };
 
     for (name, result) in &mut smaller.check_results {
-        if result.explanation().is_some() && !(was_reason(name) && has_witness(name, result)) {
+        if result.explanation().is_some() && !(was_reason(name) && shows_failure(name, result)) {
             *result = result.clone().explain(None).prove(Evidence::default());
         }
     }

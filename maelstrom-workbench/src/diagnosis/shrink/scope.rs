@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use maelstrom_check::__private::needs_all_operations;
 
+use maelstrom_check::__private::Cause;
+
 use crate::{
     base::layout::Layout,
     harness::{
@@ -54,7 +56,9 @@ impl Scope {
             layout: config.layout.clone(),
             original: original.schedule.clone(),
             strain: Strain::of(&as_played(&original.schedule, original), &config.layout),
-            keeps_nodes: config.has_scripts() || kinds.any(is_of_property),
+            keeps_nodes: config.has_scripts()
+                || original.check_results.iter().any(|(_, it)| Cause::NoReply.explains(it))
+                || kinds.any(is_of_property),
             keeps_changes: lacks_progress,
             keeps_load,
         }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom_check::__private::CompactSort;
+use maelstrom_check::__private::{Cause, CompactSort};
 
 use crate::harness::{
     checker::Verdict,
@@ -65,7 +65,8 @@ pub(super) fn end_of_named_operations(run: &Run) -> Option<Duration> {
 /// Returns them with the positions of their invocations.
 fn named_invocations(run: &Run) -> impl Iterator<Item = (&Step, usize)> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
-    let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
+    let check_result =
+        check_results.find(|it| it.verdict() == Verdict::Invalid || Cause::NoReply.explains(it));
     let mut evidence = check_result.map_or_default(|check_result| check_result.evidence().clone());
     let positions = evidence.indices().filter_map(|index| run.history.position(*index));
     let named: BTreeSet<usize> =

@@ -73,7 +73,23 @@ pub fn check_model<M: Model>(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
-    let start: fn() -> Box<dyn Receiver> = || Box::new(ModelNode::<M>::new());
+    check_with(start_model::<M>, history, independent_by, options)
+}
+
+/// A function that starts a model.
+pub(crate) type StartModel = fn() -> Box<dyn Receiver>;
+
+pub(crate) fn start_model<M: Model>() -> Box<dyn Receiver> {
+    Box::new(ModelNode::<M>::new())
+}
+
+/// Like [`check_model`], without the model's type.
+pub(crate) fn check_with(
+    start: StartModel,
+    history: &History,
+    independent_by: Option<&str>,
+    options: &Options,
+) -> CheckResult {
     let result = check_receiver(history, start, independent_by, options);
 
     if result.verdict() == Verdict::Invalid

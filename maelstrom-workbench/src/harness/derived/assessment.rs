@@ -43,6 +43,7 @@ struct Gap {
 struct Assessor<'a> {
     outcomes: &'a Outcomes,
     load: &'a DerivedLoad,
+    is_replay: bool,
     result: Assessment,
 }
 
@@ -50,7 +51,8 @@ impl Assessment {
     /// A replayed schedule need not call all handlers, but has to fit them.
     pub(crate) fn of(outcomes: &Outcomes, load: &DerivedLoad, is_replay: bool) -> Self {
         let causes = outcomes.misfits.iter().cloned().collect();
-        let mut assessor = Assessor { outcomes, load, result: Self { causes, warnings: Vec::new() } };
+        let mut assessor =
+            Assessor { outcomes, load, is_replay, result: Self { causes, warnings: Vec::new() } };
 
         assessor.add_facts();
         assessor.add_unreadable_replies();
@@ -81,6 +83,12 @@ impl Assessor<'_> {
                     Allowance::Unanswered,
                     format!("a call of `{name}` was never answered: give its wait a limit"),
                 ),
+                Fact::Crashed if self.has_only_crashed(name) => {
+                    let text =
+                        format!("`{name}` never succeeded, and has returned the error `crash`: {error}");
+                    self.result.causes.extend(self.unless_allowed(name, Allowance::Crash, &text));
+                    continue;
+                }
                 Fact::Crashed => {
                     (Allowance::Crash, format!("`{name}` has returned the error `crash`: {error}"))
                 }
@@ -103,6 +111,17 @@ impl Assessor<'_> {
             let warning = self.unless_allowed(name, allowance, &text);
             self.result.warnings.extend(warning.map(|text| (text, Some(*seed))));
         }
+    }
+
+    /// Whether each call of a handler has ended with `crash`. Other errors suggest that the load lacks the values that it needs.
+    fn has_only_crashed(&self, name: &str) -> bool {
+        let Some(calls) = self.outcomes.calls.get(name) else { return false };
+        let mut errors = calls.errors.values().map(|error| &*error.least.name);
+
+        !self.is_replay
+            && !self.outcomes.has_succeeded(name)
+            && !self.is_allowed(name, Allowance::Untested)
+            && errors.all(|error| error == ErrorCode::Crash.name() || is_transient(error))
     }
 
     fn has_always_failed(&self, name: &str) -> bool {

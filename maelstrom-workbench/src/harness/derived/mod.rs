@@ -48,6 +48,7 @@ pub(crate) use self::{
     handler::ReadParameter,
     hints::{Allowance, Hints},
     links::Replies,
+    literals::implements_by_hand,
     outcomes::Outcomes,
     recorded::RecordFile,
 };

@@ -7,9 +7,10 @@ use maelstrom_check::__private::{Cause, Tally, rule};
 use super::Run;
 use crate::{
     Difference, Quirk,
-    base::history::History,
+    base::{history::History, layout::NodeChange},
     harness::{
         checker::{self, CheckResult, Options, Verdict},
+        nemesis::FaultKind,
         schedule::Scheduled,
         workload::Workload,
     },
@@ -74,8 +75,29 @@ impl Run {
                 let finals = self.tally().sum(|asked| asked.is_final && asked.node.is_some());
                 Cause::CheckerFailed.explains(result) || finals.lacks_success()
             }
-            _ => rule::has_witness(name, result),
+            ("stats", Verdict::Unknown) => self.lacks_final_operation(is_as_given),
+            _ => shows_failure(name, result),
         })
+    }
+
+    /// Whether a node has served none of its final operations of some function. In a varied run, silence may be a backlog, so the
+    /// repetition of the request decides. A node that joins, leaves or loses its disk excuses errors there.
+    fn lacks_final_operation(&self, is_as_given: bool) -> bool {
+        use NodeChange::{DiskLoss, Join, Leave};
+
+        let mut faults = self.schedule.faults().map(|(_, fault)| fault.kind());
+        if !is_as_given && faults.any(|kind| matches!(kind, FaultKind::Node(Join | Leave | DiskLoss))) {
+            return false;
+        }
+
+        let tally = self.tally();
+        let finals = tally.by(|asked| Some((asked.node.as_ref().filter(|_| asked.is_final)?, &asked.f)));
+        finals.values().any(|outcomes| outcomes.lacks_success() && (is_as_given || outcomes.has_reply()))
+    }
+
+    /// Whether a checker shows a bug, or a node that hangs. Shrinking keeps that.
+    pub(crate) fn has_failing_check(&self) -> bool {
+        self.check_results.iter().any(|(name, result)| shows_failure(name, result))
     }
 
     /// A scenario decides which of its operations have to succeed. That must not hide that a model had nothing to check, or that
@@ -105,6 +127,11 @@ impl Run {
     pub fn messages_per_operation(&self) -> Option<f64> {
         per_operation(self.servers.sent, &self.history)
     }
+}
+
+/// Whether the result of this name shows wrong behaviour, or a node that hangs.
+pub(crate) fn shows_failure(name: &str, result: &CheckResult) -> bool {
+    rule::has_witness(name, result) || Cause::NoReply.explains(result)
 }
 
 pub(crate) fn is_lack_of_operations(warning: &checker::Warning) -> bool {

@@ -4,20 +4,18 @@ use std::sync::Arc;
 
 use maelstrom_check::checker::{CheckResult, Options, Verdict};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload};
+use super::{Generator, GeneratorContext, Op, RequestBody, Workload, one_way::OneWayEffects};
 use crate::{
     Value,
     base::{
         history::{History, Operation, declared_fields},
         random::Stream,
     },
+    harness::checker::{ModelReplay, StartModel, check_with},
 };
 
 /// Why a test proves nothing whose model has got no operation.
 pub(crate) const IDLE_MODEL: &str = "all operations are outside the model, so it has checked nothing";
-
-/// A function that checks a history, given the field by which operations are independent.
-pub(crate) type CheckModel = fn(&History, Option<&str>, &Options) -> CheckResult;
 
 /// The workload of a protocol that is tested in the types of its node. An operation is a request: `f` is its type, and the
 /// values are the fields of the request and of the reply.
@@ -25,18 +23,20 @@ pub(crate) type CheckModel = fn(&History, Option<&str>, &Options) -> CheckResult
 pub(crate) struct Typed {
     /// The name of the node's type.
     pub(crate) name: &'static str,
-    pub(crate) model: Option<CheckModel>,
+    pub(crate) model: Option<StartModel>,
     pub(crate) independent_by: Option<String>,
     /// The types of the requests that the model does not get.
     pub(crate) outside_model: Vec<String>,
     /// Creates a generator of operations, if not only scenarios have some.
     pub(crate) load: Option<Arc<dyn Fn() -> Box<dyn Generator> + Send + Sync>>,
+    /// What the runs of one test have shown of its one-way messages, if that is watched.
+    pub(crate) one_way: Option<Arc<OneWayEffects>>,
 }
 
 impl Typed {
     /// Returns a workload without a load.
-    pub(crate) fn new(name: &'static str, model: Option<CheckModel>) -> Self {
-        Self { name, model, independent_by: None, outside_model: Vec::new(), load: None }
+    pub(crate) fn new(name: &'static str, model: Option<StartModel>) -> Self {
+        Self { name, model, independent_by: None, outside_model: Vec::new(), load: None, one_way: None }
     }
 }
 
@@ -66,8 +66,13 @@ impl Workload for Typed {
         true
     }
 
+    fn may_block(&self, history: &History, kind: &str) -> bool {
+        let refuses = |start| ModelReplay::new(start, history, self.independent_by.as_deref()).refuses(kind);
+        self.outside_model.iter().any(|f| f == kind) || self.model.is_none_or(refuses)
+    }
+
     fn check(&self, history: &History, options: &Options) -> CheckResult {
-        let Some(check) = self.model else {
+        let Some(start) = self.model else {
             return CheckResult::new(Verdict::Valid, [("model", Value::Null)]);
         };
 
@@ -78,6 +83,13 @@ impl Workload for Typed {
             return CheckResult::new(Verdict::Unknown, [("model", Value::Null)])
                 .explain(Some(IDLE_MODEL.to_owned()));
         }
-        check(inside.as_ref().unwrap_or(history), self.independent_by.as_deref(), options)
+
+        let (history, independent_by) = (inside.as_ref().unwrap_or(history), self.independent_by.as_deref());
+        let result = check_with(start, history, independent_by, options);
+
+        if let Some(one_way) = self.one_way.as_ref().filter(|_| result.verdict() == Verdict::Valid) {
+            one_way.observe(start, history, independent_by, options);
+        }
+        result
     }
 }

@@ -88,6 +88,8 @@ impl<'p> Pass<'p> {
             result.warnings.extend(changes::impossible(&space));
         }
 
+        result.doubt = result.doubt.or(space.verdicts.unanswered.doubt());
+
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
         result.warnings.extend(space.servers.take_warnings(is_unknown));

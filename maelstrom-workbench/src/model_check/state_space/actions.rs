@@ -59,8 +59,10 @@ impl StateSpace {
         if budget.kills.is_left() {
             actions.extend(self.servers.rosters.targets(state.roster).iter().copied().map(Action::Kill));
         }
-        for &(change, node) in self.servers.rosters.possible_changes(state.roster) {
-            actions.push(Action::Change(change, node));
+        let is_after_kill = self.setup.bounds.kills > 0 && !budget.kills.is_left();
+        if !(is_after_kill && self.setup.bounds.has_single_outage()) {
+            let changes = self.servers.rosters.possible_changes(state.roster);
+            actions.extend(changes.iter().map(|&(change, node)| Action::Change(change, node)));
         }
         if budget.timers.is_left() {
             actions.extend(self.nodes_with_timers(state).map(Action::NextTimer));

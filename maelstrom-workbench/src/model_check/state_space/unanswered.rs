@@ -1,8 +1,8 @@
-//! The calls that a recovery has left without a result. They are only a warning, since a request may block on purpose.
+//! The calls that a recovery has left without a result. They are only a warning if their request may block on purpose.
 
 use std::collections::BTreeMap;
 
-use crate::model_check::{messages::Message, trace::Trace};
+use crate::model_check::{doubt::Doubt, messages::Message, trace::Trace};
 
 /// The first such call of each type, so that a type which blocks on purpose hides no other.
 #[derive(Default)]
@@ -12,6 +12,17 @@ struct UnansweredCall {
     description: String,
     /// A replay has none, since its user knows the trace.
     trace: Option<Trace>,
+    standing: Standing,
+}
+
+/// What is known of a type of request. Later ones outweigh earlier ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    Open,
+    /// A call has waited without a fault, and no timer could have served it.
+    Stuck,
+    /// The model has refused it in some trace.
+    MayBlock,
 }
 
 impl UnansweredCalls {
@@ -27,7 +38,29 @@ impl UnansweredCalls {
             None => "gets no reply, even in the recovery".to_owned(),
         };
         let description = format!("`{}` from {} to {} {fate}", label.kind, label.src, label.dest);
-        self.0.insert(label.kind.clone(), UnansweredCall { description, trace: None });
+        self.0.insert(
+            label.kind.clone(),
+            UnansweredCall { description, trace: None, standing: Standing::Open },
+        );
+    }
+
+    /// Notes that a request which was added waits for good, though there was no fault.
+    pub(super) fn add_endless(&mut self, request: &Message, may_block: impl FnOnce() -> bool) {
+        let label = request.label();
+        let call = self.0.get_mut(&label.kind).expect("it was added");
+
+        if call.standing == Standing::MayBlock {
+            return;
+        }
+        if may_block() {
+            call.standing = Standing::MayBlock;
+        } else if call.standing == Standing::Open {
+            let description = format!(
+                "`{}` from {} to {} gets no reply, without any fault",
+                label.kind, label.src, label.dest
+            );
+            *call = UnansweredCall { description, trace: None, standing: Standing::Stuck };
+        }
     }
 
     pub(crate) fn lacks_trace(&self) -> bool {
@@ -41,14 +74,28 @@ impl UnansweredCalls {
         }
     }
 
-    /// Returns a warning for each type of request.
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.0.values().map(|UnansweredCall { description, trace }| {
-            let warning = format!("{description}. Unless it may block, the nodes are stuck");
-            let Some(trace) = trace else { return warning };
+    /// Describes a request at which the nodes are stuck.
+    pub(crate) fn doubt(&self) -> Option<Doubt> {
+        let call = self.0.values().find(|call| call.standing == Standing::Stuck)?;
+        let remedy =
+            "If the nodes may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))`";
 
-            let steps = trace.to_string().trim_end().replace('\n', "\n    ");
-            format!("{warning} after this trace:\n    {steps}")
-        })
+        Some(Doubt::Stuck(call.describe(&format!("{remedy}. Otherwise they are stuck"))))
+    }
+
+    /// Returns a warning for each other type of request.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
+        let calls = self.0.values().filter(|call| call.standing != Standing::Stuck);
+        calls.map(|call| call.describe("Unless it may block, the nodes are stuck"))
+    }
+}
+
+impl UnansweredCall {
+    fn describe(&self, conclusion: &str) -> String {
+        let text = format!("{}. {conclusion}", self.description);
+        let Some(trace) = &self.trace else { return text };
+
+        let steps = trace.to_string().trim_end().replace('\n', "\n    ");
+        format!("{text} after this trace:\n    {steps}")
     }
 }

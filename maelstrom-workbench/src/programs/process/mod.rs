@@ -253,7 +253,7 @@ impl<'w> Processes<'w> {
         let cluster = Cluster::new(self.config.clone(), self.workload);
         let start = |launch| self.start_node(&programs, launch);
         let backend = ProcessBackend::new(cluster, Box::new(start), &interrupt)?;
-        let (mut cluster, crashes, interrupted) = backend.run(&self.stop)?;
+        let (mut cluster, crashes, interrupted) = backend.run(&self.checks, &self.stop)?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
 

@@ -1,5 +1,7 @@
 //! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
 
+use std::collections::BTreeSet;
+
 use maelstrom_check::{
     __private::{rule, stall, take_warnings},
     Quirk,
@@ -20,6 +22,32 @@ use crate::{
     },
 };
 
+/// What the verdict needs to know of the cluster at the end of its run.
+pub(super) struct Aftermath {
+    /// Whether nothing excuses a node that does not serve.
+    was_undisturbed: bool,
+    running: BTreeSet<usize>,
+    circling: Option<String>,
+    unused_faults: Vec<Warning>,
+    /// The objection to nodes that have answered no repetition.
+    pub(super) silence: Option<CheckResult>,
+}
+
+impl Aftermath {
+    pub(super) fn of(cluster: &Cluster<'_>) -> Self {
+        let Cluster { config, nodes, transport, faults, .. } = cluster;
+
+        Self {
+            // Like a fault, a drawn argument can explain any error or wait, such as a poll of a queue that nobody fills.
+            was_undisturbed: cluster.was_undisturbed() && cluster.main_phase.derived.is_none(),
+            running: nodes.up.clone(),
+            circling: transport.circling.warning(cluster.run(), &transport.network, config),
+            unused_faults: faults.unused(config, &nodes.roster, &transport.network),
+            silence: None,
+        }
+    }
+}
+
 impl Run {
     /// Checks a run that has ended, whichever backend its nodes had.
     pub(crate) fn judge(cluster: Cluster<'_>, checks: &Options) -> Self {
@@ -28,25 +56,14 @@ impl Run {
 
     /// Like [`judge`](Self::judge), for a run at whose end these liveness properties do not hold.
     pub(crate) fn judge_with_liveness(
-        cluster: Cluster<'_>,
+        mut cluster: Cluster<'_>,
         checks: &Options,
         unmet: &[PropertyViolation],
     ) -> Self {
         let is_interrupted = cluster.is_interrupted();
-        // Like a fault, a drawn argument can explain any error or wait, such as a poll of a queue that nobody fills.
-        let was_undisturbed = cluster.was_undisturbed() && cluster.main_phase.derived.is_none();
-        let Cluster {
-            config,
-            workload,
-            phases,
-            nodes,
-            clients,
-            transport,
-            faults,
-            mut mistakes,
-            mut recording,
-            ..
-        } = cluster;
+        let Aftermath { was_undisturbed, running, circling, unused_faults, silence } =
+            cluster.aftermath.take().unwrap_or_else(|| Aftermath::of(&cluster));
+        let Cluster { config, workload, phases, clients, mut mistakes, mut recording, .. } = cluster;
 
         let mut checks = checks.interrupted(is_interrupted);
         checks.quick = config.experiment.quick_checks;
@@ -74,6 +91,12 @@ impl Run {
             run.problems.extend(phases.late_traffic());
         }
 
+        // Any other failure says more.
+        let is_wrong = check_results.iter().any(|(name, result)| rule::has_witness(name, result));
+        if let Some(silence) = silence.filter(|_| !is_wrong && !recording.has_problems()) {
+            check_results.push(("replies".to_owned(), silence));
+        }
+
         let is_valid = check_results.iter().all(|(_, result)| result.verdict() == Verdict::Valid);
         let has_passed = is_valid && !recording.has_problems();
         let mut warnings = collect_warnings(&mistakes, !has_passed, &mut recording);
@@ -91,8 +114,7 @@ impl Run {
             .problems
             .iter()
             .any(|problem| matches!(problem.kind, ProblemKind::Limit(Limit::Messages | Limit::Memory)));
-        let circling = transport.circling.warning(run, &transport.network, &config).filter(|_| !is_at_limit);
-        if let Some(text) = circling {
+        if let Some(text) = circling.filter(|_| !is_at_limit) {
             // It also explains the timeouts that would suggest a deadlock.
             warnings.push(Warning { text, kind: WarningKind::Stall });
         } else if has_passed && was_undisturbed {
@@ -106,7 +128,7 @@ impl Run {
             warnings.extend(missed_message_fault(&config, run).map(Warning::remark));
         }
         if has_passed && !is_interrupted {
-            warnings.extend(faults.unused(&config, &nodes.roster, &transport.network));
+            warnings.extend(unused_faults);
         }
         if !recording.has_problems() {
             warnings.extend(phases.traffic_warnings(&config, run));
@@ -114,7 +136,7 @@ impl Run {
 
         recording.run.derived.misfits = clients.replies.misfits();
 
-        let possible_causes = recording.possible_causes(&check_results, &nodes.up);
+        let possible_causes = recording.possible_causes(&check_results, &running);
         let maelstrom_would = recording.maelstrom_would.into_iter().collect();
 
         let mut run = Self { check_results, possible_causes, maelstrom_would, ..recording.run };

@@ -29,6 +29,10 @@ impl Cluster<'_> {
     }
 
     pub(super) fn handle_reply(&mut self, message: &InFlight) {
+        if self.take_reply_to_repetition(message.src.0, message.dest) {
+            return;
+        }
+
         let network = &self.transport.network;
         let reply = ClientMessage {
             time: self.now(),
@@ -110,7 +114,10 @@ impl Cluster<'_> {
                 self.handle_init_reply(node, reply);
             }
             Requester::SetUp(node, stage) => self.handle_set_up_reply(node, stage, reply),
-            Requester::Worker(worker) => self.continue_operation(worker, reply),
+            Requester::Worker(worker) => {
+                self.unanswered.ended(worker, &self.clients.workers[worker], reply.is_some(), &self.config);
+                self.continue_operation(worker, reply);
+            }
         }
     }
 
@@ -216,6 +223,7 @@ impl Cluster<'_> {
                     self.mistakes.note_request(self.recording.now, header, client.request_type(&body));
                 }
                 self.send_request(Requester::Worker(worker), header, &body);
+                self.unanswered.requested(worker, header.node, body);
             }
             NextMove::Complete(completion) => {
                 let elapsed = self.main_elapsed();

@@ -54,6 +54,7 @@ impl Cluster<'_> {
                 .then_some(self.now().max(self.phases.recovery_end(*since, &self.config))),
             Phase::Jumping { until } => Some(*until),
             Phase::Final(phase) => phase.deadline(),
+            Phase::Repeating { next } => Some(self.next_repetition(*next)),
             _ => None,
         }
     }
@@ -100,6 +101,7 @@ impl Cluster<'_> {
             }
             Phase::Jumping { until } if now >= until => self.jump_or_begin_final(actions),
             Phase::Final(_) => return self.step_final(),
+            Phase::Repeating { next } => return self.step_repetitions(next, actions),
             Phase::SetUp { .. }
             | Phase::SetupScript { .. }
             | Phase::Jumping { .. }

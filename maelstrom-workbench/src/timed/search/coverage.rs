@@ -25,6 +25,8 @@ pub struct Coverage {
     reached: BTreeSet<String>,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
+    /// The number of runs whose verdict is unknown, apart from those that were excused or have ended early.
+    pub(super) skipped_runs: u64,
     /// The numbers of [short runs](super::short_runs) by strategy, which no other count includes, and how many more were skipped.
     short_runs: BTreeMap<&'static str, usize>,
     skipped_short_runs: usize,
@@ -90,17 +92,18 @@ impl Coverage {
 
     /// Returns the verdict on a search without a failure: `no failure in 100 runs`, and how many more were skipped.
     pub fn summary(&self) -> String {
-        let runs = self.judged_runs();
+        let skipped =
+            (self.skipped_runs > 0).then(|| format!("{} more had an unknown verdict", self.skipped_runs));
+        let excused = self.excused.values().sum::<usize>();
+        let excused =
+            (excused > 0).then(|| format!("{excused} more failed under another load than the test's"));
 
-        match self.excused.values().sum::<usize>() {
-            0 => format!("no failure in {runs} runs"),
-            skipped => format!(
-                "no failure in {runs} runs, but {skipped} more failed under another load than the test's"
-            ),
-        }
+        let others: Vec<String> = skipped.into_iter().chain(excused).collect();
+        let but = if others.is_empty() { "" } else { ", but " };
+        format!("no failure in {} runs{but}{}", self.judged_runs() - self.skipped_runs, others.join(" and "))
     }
 
-    /// The number of runs that were not skipped.
+    /// The number of runs that were not excused.
     pub(crate) fn judged_runs(&self) -> u64 {
         self.strategies.iter().map(|strategy| strategy.runs).sum()
     }

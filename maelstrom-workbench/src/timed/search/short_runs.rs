@@ -7,7 +7,7 @@ use crate::{
     base::random::hash,
     harness::{
         checker::CheckResult,
-        record::{ProblemKind, Run},
+        record::{Problem, ProblemKind, Run},
         schedule::Schedule,
     },
     timed::{
@@ -112,7 +112,8 @@ pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
     hash(format!("{first_seed} {number} {index}").as_bytes()) % 1_000_000_000
 }
 
-/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time. Returns whether it has done so.
+/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time, behind its steps or in front of them.
+/// A cluster may need time to start, but gets no more time to recover than the test gives. Returns whether the run is excused.
 pub(super) fn excuse_shortness(
     run: &mut Run,
     short: &mut ClusterOptions,
@@ -128,25 +129,34 @@ pub(super) fn excuse_shortness(
     }
 
     let played = Schedule { end: Some(run.main_phase), ..run.schedule.clone() };
-    let schedule = Schedule { end: Some(given.time_limit), ..with_faults_ended(&played) };
-    let whole = make_run(replay_of(run, &schedule, short))?.0;
-
-    // A crash hides whether the run would have recovered, and is a bug too.
-    if has_final_problem(&whole) {
-        return Ok(false);
+    let behind = Schedule { end: Some(given.time_limit), ..with_faults_ended(&played) };
+    let mut in_front = Schedule { end: Some(given.time_limit), ..played };
+    for step in &mut in_front.steps {
+        step.time += given.time_limit.saturating_sub(run.main_phase);
     }
 
-    // Nodes that are slow to begin ignore the same requests again. Only later requests would tell.
-    let recurs = |kind: &ProblemKind| whole.problems.iter().any(|other| other.kind == *kind);
-    run.problems.retain(|problem| problem.kind != ProblemKind::Silence && recurs(&problem.kind));
+    for schedule in [behind, in_front] {
+        let whole = make_run(replay_of(run, &schedule, short))?.0;
 
-    if run.problems.iter().any(|problem| problem.kind.is_lack_of_progress()) {
-        short.variation.shrinks_from = Some(Arc::new(schedule));
-    }
-    if !run.problems.is_empty() || run.has_wrong_history(false) && whole.has_wrong_history(false) {
-        return Ok(false);
+        // A crash hides whether the run would have recovered, and is a bug too.
+        if has_final_problem(&whole) {
+            return Ok(false);
+        }
+
+        // Nodes that are slow to begin ignore the same requests again. Only later requests would tell.
+        let recurs =
+            |problem: &Problem| problem.kind != ProblemKind::Silence && whole.has_problem(&problem.kind);
+
+        if run.problems.iter().any(recurs) || run.has_wrong_history(false) && whole.has_wrong_history(false) {
+            run.problems.retain(recurs);
+            if run.problems.iter().any(|problem| problem.kind.is_lack_of_progress()) {
+                short.variation.shrinks_from = Some(Arc::new(schedule));
+            }
+            return Ok(false);
+        }
     }
 
+    run.problems.clear();
     let text = "the run fails, but not in this way with the test's whole `time_limit`".to_owned();
     run.check_results = vec![("time".to_owned(), CheckResult::failed(text))];
     Ok(true)

@@ -1,7 +1,9 @@
 //! What holds in every mode of testing.
 
 mod durable_fields;
+mod evidence;
 mod handles;
+mod hanging_nodes;
 mod invariants;
 mod keys;
 mod loads;

@@ -1,11 +1,11 @@
-//! A test whose nodes do nothing but start passes with a warning.
+//! A test whose nodes do nothing but start is unknown.
 
 use std::time::Duration;
 
 use maelstrom::{Context, MaybeFuture, Node, PeerHandle, RawMessage, Recipients, Result};
-use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis};
+use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis};
 
-use crate::support::captured::visible_warnings;
+use crate::support::panics::panic_of;
 
 const MISSING_LOAD: &str = "no handler or timer of any node ran, so only their start was tested. \
                             The test has no load: add `.load(…)`, or call the nodes in a scenario";
@@ -99,78 +99,55 @@ fn pass_in_each_mode<N: Node>(test: &Simulation<N>) {
 }
 
 #[test]
-fn each_mode_names_the_missing_load_once() {
-    let Some(shown) = visible_warnings(|| pass_in_each_mode(&without_load::<Lock>().nodes(3))) else {
-        return;
-    };
+fn each_mode_names_the_missing_load() {
+    let test = without_load::<Lock>().nodes(3);
+    let failures = [
+        panic_of(|| test.clone().seeds(0..3).run().assert_valid()),
+        panic_of(|| test.find(5).assert_valid()),
+        panic_of(|| test.explore(5).assert_valid_or_unknown(5)),
+        panic_of(|| test.every_order(Bounds::default().timers(1)).assert_valid()),
+    ];
 
-    assert_eq!(shown, [MISSING_LOAD; 4]);
+    for failure in failures {
+        assert!(failure.contains("unknown") && failure.contains(MISSING_LOAD), "{failure}");
+    }
 }
 
 #[test]
 fn restarts_and_timers_that_are_never_due_are_no_work() {
-    let shown = visible_warnings(|| {
-        let kills = Nemesis::kills().interval(Duration::from_millis(300));
+    let kills = Nemesis::kills().interval(Duration::from_millis(300));
 
-        without_load::<Lock>().nemesis(kills).find(5).assert_valid();
-        without_load::<Alarm<3600>>().run().assert_valid();
-    });
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [MISSING_LOAD; 2]);
+    assert_eq!(without_load::<Lock>().nemesis(kills).find(5).verdict(), Verdict::Unknown);
+    assert_eq!(without_load::<Alarm<3600>>().run().verdict(), Verdict::Unknown);
 }
 
 #[test]
 fn a_load_that_sends_nothing_is_not_called_missing() {
-    let shown = visible_warnings(|| {
-        let test = with_load().rate(0.0).scenario(async |_| Ok(()));
+    let failure = panic_of(|| with_load().rate(0.0).scenario(async |_| Ok(())).run().assert_valid());
 
-        test.run().assert_valid();
-    });
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [UNUSED_LOAD]);
+    assert!(failure.contains(UNUSED_LOAD), "{failure}");
 }
 
 #[test]
 fn one_request_timer_or_task_is_enough() {
-    let shown = visible_warnings(|| {
-        pass_in_each_mode(&with_load());
-        pass_in_each_mode(&without_load::<Lock>().scenario(async |cluster| {
-            cluster.client("n0").enter().await?;
-            Ok(())
-        }));
+    pass_in_each_mode(&with_load());
+    pass_in_each_mode(&without_load::<Lock>().scenario(async |cluster| {
+        cluster.client("n0").enter().await?;
+        Ok(())
+    }));
 
-        pass_in_each_mode(&without_load::<Alarm<0>>());
-        pass_in_each_mode(&without_load::<Alarm<1>>());
-        pass_in_each_mode(&without_load::<Sleeper>());
-        without_load::<ByHand>().run().assert_valid();
-        without_load::<Lock>().role::<Alarm<1>>("alarm", 1).run().assert_valid();
-    });
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [""; 0]);
+    pass_in_each_mode(&without_load::<Alarm<0>>());
+    pass_in_each_mode(&without_load::<Alarm<1>>());
+    pass_in_each_mode(&without_load::<Sleeper>());
+    without_load::<ByHand>().run().assert_valid();
+    without_load::<Lock>().role::<Alarm<1>>("alarm", 1).run().assert_valid();
 }
 
 #[test]
 fn a_replay_is_not_told_to_add_a_load() {
-    let shown = visible_warnings(|| {
-        let test = without_load::<Lock>();
-        let schedule = test.run_seed(0).schedule;
-
-        test.in_order("1. n0 is killed, and restarts").assert_valid();
-        test.schedule(schedule).run().assert_valid();
-    });
-    let Some(shown) = shown else { return };
-
-    assert_eq!(shown, [""; 0]);
-}
-
-#[test]
-fn a_test_that_asserts_no_warnings_still_passes() {
     let test = without_load::<Lock>();
+    let schedule = test.run_seed(0).schedule;
 
-    assert_eq!(test.run().runs()[0].warnings, [""; 0]);
-    assert_eq!(test.find(5).runs()[0].warnings, [""; 0]);
-    assert!(!test.every_order(Bounds::default()).to_string().contains("warning"));
+    test.in_order("1. n0 is killed, and restarts").assert_valid();
+    test.schedule(schedule).run().assert_valid();
 }

@@ -12,6 +12,7 @@ mod one_slot;
 mod single_writer;
 mod slow_start;
 mod stamps;
+mod waiting;
 
 use maelstrom_workbench::nemesis::FaultKind;
 
@@ -25,7 +26,7 @@ use super::{
 
 const ALL_LINK_FAULTS: &[FaultKind] = &[LOSS, DUPLICATES, REORDERING, FaultKind::Partition];
 
-pub(super) static DESIGNS: [Design; 16] = [
+pub(super) static DESIGNS: [Design; 21] = [
     design("design: a primary drops a late backup", Bounded, &[DUPLICATES, REORDERING], backup::test),
     design("design: batched acknowledgements", Bounded, &[DUPLICATES, REORDERING], batches::test),
     design("design: a failure detector", Bounded, &[DUPLICATES, REORDERING], detector::test),
@@ -52,6 +53,11 @@ pub(super) static DESIGNS: [Design; 16] = [
     design("design: gossip that begins late", Any, ALL_LINK_FAULTS, slow_start::test_of_liveness),
     design("design: gossip that ends late", Any, ALL_LINK_FAULTS, slow_start::test_of_silence),
     design("design: timestamps from the clock", NeverEarly, ALL_LINK_FAULTS, stamps::test),
+    design("design: a semaphore blocks", Any, ALL_LINK_FAULTS, waiting::test_of_blocking),
+    design("design: followers give up late", Any, &[LOSS, FaultKind::Partition], waiting::test_of_forwarding),
+    design("design: followers refuse", Any, ALL_LINK_FAULTS, waiting::test_of_refusal),
+    design("design: followers stay silent, as declared", Any, ALL_LINK_FAULTS, waiting::test_of_silence),
+    design("design: the leader leaves", Any, &[REORDERING], waiting::test_of_leaving),
 ];
 
 pub(super) struct Design {

@@ -11,7 +11,7 @@ use super::{FairRun, Stop, Wait};
 use crate::{
     base::{history::Kind, random::Streams},
     harness::{
-        checker::Verdict,
+        checker::{Verdict, allows_silence},
         handshake::Stage,
         operation::Completion,
         properties::TrafficWatch,
@@ -164,6 +164,23 @@ impl FairRun<'_> {
         // After a fault, a node may well time out.
         if state.budget.is_disturbed || space.setup.prefix.as_ref().is_some_and(Prefix::has_faults) {
             return;
+        }
+
+        // A node with a timer may drop a request because it is not ready yet, as before an election.
+        let has_timer = space.next_timers(state).next().is_some();
+        if !has_timer && !allows_silence(&space.setup.test.checks) {
+            for call in space.waiting_calls(state) {
+                if space.clients.histories.is_scenario(call.client) {
+                    continue;
+                }
+                let request = space.messages.get(call.request);
+
+                space.verdicts.unanswered.add_endless(request, || {
+                    let events = space.clients.histories.events(state.history);
+                    let recording = TraceRecording::from_events(&space.setup, &space.messages, events);
+                    space.setup.workload().may_block(recording.history(), &request.label().kind)
+                });
+            }
         }
 
         let histories = &space.clients.histories;

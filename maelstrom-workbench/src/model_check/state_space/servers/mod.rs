@@ -42,7 +42,7 @@ impl Servers {
         }
 
         let services = services_table(Rc::clone(&setup));
-        let rosters = Rosters::new(setup.roster(), setup.bounds);
+        let rosters = Rosters::new(setup.roster(), setup.bounds, &setup.test.declared_faults);
         Self { setup, merging, nodes, services, rosters }
     }
 

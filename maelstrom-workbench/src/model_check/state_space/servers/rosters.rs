@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::{
     base::layout::{NodeChange, Roster},
+    harness::nemesis::{FaultKind, Nemesis},
     model_check::{
         Bounds,
-        bounds::CHANGES,
+        bounds::{CHANGES, FaultBounds},
         hashing::FastMap,
         ids::{NodeIndex, RosterId},
         state::Allowance,
@@ -15,6 +16,8 @@ use crate::{
 
 pub(crate) struct Rosters {
     bounds: Bounds,
+    /// The faults that the bounds follow from, if they do.
+    declared: Vec<Nemesis>,
     /// The first entry is the roster of the initial state.
     all: Vec<Entry>,
     ids: FastMap<Key, RosterId>,
@@ -36,9 +39,16 @@ struct Entry {
 }
 
 impl Rosters {
-    pub(super) fn new(roster: Roster, bounds: Bounds) -> Self {
-        let mut rosters =
-            Self { bounds, all: Vec::new(), ids: FastMap::default(), after_change: FastMap::default() };
+    pub(super) fn new(roster: Roster, bounds: Bounds, faults: &[Nemesis]) -> Self {
+        let declared =
+            if let FaultBounds::Declared { .. } = bounds.faults { faults.to_vec() } else { Vec::new() };
+        let mut rosters = Self {
+            bounds,
+            declared,
+            all: Vec::new(),
+            ids: FastMap::default(),
+            after_change: FastMap::default(),
+        };
 
         let left = std::array::from_fn(|index| Allowance::new(bounds.of_change(NodeChange::ALL[index])));
         rosters.intern(Key { roster, left });
@@ -70,6 +80,14 @@ impl Rosters {
         key.roster.apply(change, node.index());
         key.left[change as usize].spend();
 
+        if self.bounds.has_single_outage() {
+            let is_outage = |change| matches!(change, NodeChange::DiskLoss | NodeChange::Leave);
+
+            for &other in NodeChange::ALL.iter().filter(|other| is_outage(change) || is_outage(**other)) {
+                key.left[other as usize] = Allowance::new(0);
+            }
+        }
+
         let next = self.intern(key);
         self.after_change.insert((id, change, node), next);
         next
@@ -92,18 +110,28 @@ impl Rosters {
         }
 
         let targets = key.roster.members().filter(|node| key.roster.has_role(*node, self.bounds.faults_at));
-        let targets = targets.map(NodeIndex::new).collect();
+        let targets = targets.filter(|node| self.may_hit(FaultKind::Kill, &key.roster, *node));
+
+        let may_kill = self.all.is_empty() || !self.bounds.has_single_outage();
+        let targets = targets.filter(|_| may_kill).map(NodeIndex::new).collect();
 
         let mut possible = Vec::new();
         for &change in NodeChange::ALL.iter().filter(|change| key.left[**change as usize].is_left()) {
-            let nodes = self.candidates(&key.roster, change);
-            possible.extend(nodes.into_iter().map(|node| (change, NodeIndex::new(node))));
+            let nodes = self.candidates(&key.roster, change).into_iter();
+            let nodes = nodes.filter(|node| self.may_hit(FaultKind::Node(change), &key.roster, *node));
+            possible.extend(nodes.map(|node| (change, NodeIndex::new(node))));
         }
 
         let id = RosterId::new(self.all.len());
         self.ids.insert(key.clone(), id);
         self.all.push(Entry { key, targets, possible });
         id
+    }
+
+    /// Whether the faults of a kind are aimed at a node, if the test declares any.
+    fn may_hit(&self, kind: FaultKind, roster: &Roster, node: usize) -> bool {
+        let mut faults = self.declared.iter().filter(|fault| fault.kind == kind).peekable();
+        faults.peek().is_none() || faults.any(|fault| roster.has_role(node, fault.aimed_at()))
     }
 
     fn candidates(&self, roster: &Roster, change: NodeChange) -> Vec<usize> {

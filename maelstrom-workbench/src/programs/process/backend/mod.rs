@@ -31,7 +31,10 @@ use super::{
 };
 use crate::base::clock::{AwakeInstant, MAX_PAUSE, time_suspended};
 use crate::{
-    harness::record::{ProblemKind, WarningKind},
+    harness::{
+        checker::Options,
+        record::{ProblemKind, WarningKind},
+    },
     timed::cluster::{BackendAction, Cluster},
 };
 
@@ -149,19 +152,49 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
     }
 
     /// Runs until the cluster is done, a signal comes or `stop` is set. Returns the cluster, the crashes, and the signal.
-    pub(super) fn run(mut self, stop: &AtomicBool) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
+    pub(super) fn run(
+        mut self,
+        checks: &Options,
+        stop: &AtomicBool,
+    ) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
         self.cluster.start();
-        let signal = loop {
+        let mut signal = self.run_cluster(stop)?;
+        self.cluster.recording.run.duration = self.start.elapsed();
+        // Notices nodes that have crashed just before the end.
+        self.check_exits();
+        self.report_lag();
+        self.cluster.recording.run.cpu_time =
+            activity_of_nodes(&self.nodes).map(|activity| activity.cpu_time + self.cpu_time_of_killed);
+        self.report_suspension();
+        if signal.is_none() && !stop.load(Ordering::Relaxed) {
+            self.examine_unresponsive_node();
+            self.cluster.warn_of_unanswered_types();
+        }
+
+        if self.cluster.begin_repetitions(checks) {
+            let crashes = self.crashes.len();
+            signal = self.run_cluster(stop)?;
+
+            self.cluster.end_repetitions();
+            self.crashes.truncate(crashes);
+        }
+        self.stop();
+        Ok((self.cluster, self.crashes, signal))
+    }
+
+    /// Drives the cluster until it is done, a signal comes or `stop` is set. Returns the signal.
+    fn run_cluster(&mut self, stop: &AtomicBool) -> io::Result<Option<i32>> {
+        loop {
             self.measure_lag();
             self.advance();
             if self.cluster.is_done() {
-                break None;
+                return Ok(None);
             }
             let ready = self.wait()?;
             let signal = self.interrupt.signal();
             self.measure_lag();
             if signal.is_some() || stop.load(Ordering::Relaxed) {
-                break signal;
+                return Ok(signal);
             }
             for (node, pipe) in ready {
                 match pipe {
@@ -180,20 +213,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
                 self.next_exit_check = now + self.exit_check_interval;
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
-        };
-        self.cluster.recording.run.duration = self.start.elapsed();
-        // Notices nodes that have crashed just before the end.
-        self.check_exits();
-        self.report_lag();
-        self.cluster.recording.run.cpu_time =
-            activity_of_nodes(&self.nodes).map(|activity| activity.cpu_time + self.cpu_time_of_killed);
-        self.report_suspension();
-        if signal.is_none() && !stop.load(Ordering::Relaxed) {
-            self.examine_unresponsive_node();
-            self.cluster.warn_of_unanswered_types();
         }
-        self.stop();
-        Ok((self.cluster, self.crashes, signal))
     }
 
     /// Notes how late the backend is for what was due next, leaving out the time that it has already noted.

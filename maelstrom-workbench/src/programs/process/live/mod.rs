@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     Value,
-    harness::{record::Run, workload::Typed},
+    harness::{checker::Options, record::Run, workload::Typed},
     report::{
         html::RunInfo,
         results::{CappedRecorder, RunHeader, Store},
@@ -138,7 +138,7 @@ impl LiveRun {
         };
         let mut backend = ProcessBackend::new(cluster, Box::new(start), &interrupt)?;
         backend.live = Some(&mut live);
-        let (cluster, _, interrupted) = backend.run(&processes.stop)?;
+        let (cluster, _, interrupted) = backend.run(&Options::default(), &processes.stop)?;
 
         let (requests, has_failed) = (cluster.callers().sent, cluster.is_done());
         // Requests that still wait end now.

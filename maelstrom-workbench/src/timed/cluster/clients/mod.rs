@@ -17,11 +17,11 @@ mod worker;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients, worker::Worker};
+use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients};
 pub(super) use self::{
     patient_call::PatientCall,
     pending_requests::{Requester, TimedOut},
-    worker::NextMove,
+    worker::{NextMove, Worker},
 };
 use super::{
     earlier,

@@ -34,7 +34,7 @@ pub(crate) struct Worker<'w> {
     next_msg_id: u64,
     /// The current operation, and the index of its invocation in the history.
     op: Option<Op>,
-    invocation: usize,
+    pub(crate) invocation: usize,
     session: Option<Box<dyn Session>>,
     /// The options of the current operation, if it is a load's call that has any.
     call: Option<PatientCall>,
@@ -209,7 +209,7 @@ impl<'w> Worker<'w> {
         self.call.take()
     }
 
-    pub(super) fn timeout(&self, config: &ClusterOptions) -> Duration {
+    pub(crate) fn timeout(&self, config: &ClusterOptions) -> Duration {
         let usual = config.timeout_of(self.workload);
         self.call.as_ref().map_or(usual, |call| call.timeout(usual))
     }

@@ -14,7 +14,7 @@ use super::{
     transport::{Outgoing, Transport},
 };
 use crate::{
-    base::layout::Roster,
+    base::layout::{NodeChange, Roster},
     harness::{
         nemesis::{Fate, Fault, FaultKind, MessageFault},
         network::{InFlight, Network},
@@ -44,6 +44,13 @@ impl Faults {
     /// Whether a restarted node may have been paused, or have had to wait for others.
     pub(crate) fn may_delay_init(&self) -> bool {
         self.kinds.iter().any(|kind| !matches!(kind, FaultKind::Kill | FaultKind::Clock))
+    }
+
+    /// Whether a node has left or lost its disk, which no recovery undoes.
+    pub(crate) fn has_lasting_loss(&self) -> bool {
+        self.kinds
+            .iter()
+            .any(|kind| matches!(kind, FaultKind::Node(NodeChange::Leave | NodeChange::DiskLoss)))
     }
 
     pub(crate) fn may_have_stopped_nodes(&self) -> bool {

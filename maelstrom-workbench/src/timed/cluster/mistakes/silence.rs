@@ -9,12 +9,14 @@ use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
 
 use crate::{
     Value,
-    harness::{network::Address, record::ProblemKind, recovery::RECOVERY_TIME, reply::body_of},
+    harness::{
+        network::Address,
+        record::ProblemKind,
+        recovery::{MAX_HOPS_OF_REPLY, RECOVERY_TIME},
+        reply::body_of,
+    },
     timed::{cluster::recording::Recording, config::ClusterOptions},
 };
-
-/// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
-const MAX_HOPS_OF_REPLY: u32 = 100;
 
 /// The nodes and the types of requests that have been silent so far.
 #[derive(Debug, Default)]

@@ -52,6 +52,8 @@ pub(crate) enum Phase {
     Jumping { until: Duration },
     /// Clients perform final operations.
     Final(Box<FinalOperations>),
+    /// The run is over, and the requests without a reply are repeated, next at this time.
+    Repeating { next: Duration },
     /// The run has ended normally, or at a limit.
     Done,
     /// The run has ended early.

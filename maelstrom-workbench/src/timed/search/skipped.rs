@@ -1,0 +1,55 @@
+//! The runs that a search has skipped, as they are neither valid nor wrong.
+
+use std::{cmp::Reverse, collections::BTreeMap};
+
+use maelstrom_check::__private::Cause;
+
+use crate::harness::{
+    checker::{Verdict, format::count},
+    record::Run,
+};
+
+/// By the number of the run.
+#[derive(Debug, Default)]
+pub(super) struct SkippedRuns(BTreeMap<u64, Skipped>);
+
+#[derive(Debug)]
+struct Skipped {
+    seed: u64,
+    strategy: &'static str,
+    /// The checker that objects, and its cause. The explanations of one reason differ in their counts.
+    reason: (String, Option<Cause>),
+    explanation: String,
+}
+
+impl SkippedRuns {
+    pub(super) fn add(&mut self, number: u64, strategy: &'static str, run: &Run) {
+        let mut results = run.check_results.iter();
+        let Some((checker, result)) = results.find(|(_, result)| result.verdict() != Verdict::Valid) else {
+            return;
+        };
+
+        let reason = (checker.clone(), Cause::of(result));
+        let explanation = result.explanation().unwrap_or(checker).to_owned();
+        self.0.insert(number, Skipped { seed: run.seed, strategy, reason, explanation });
+    }
+
+    /// Describes the first run that has the commonest reason.
+    pub(super) fn warning(&self, repeat: &dyn Fn(u64, &str) -> String) -> Option<String> {
+        let mut reasons: Vec<(&Skipped, usize)> = Vec::new();
+        for run in self.0.values() {
+            match reasons.iter_mut().find(|(first, _)| first.reason == run.reason) {
+                Some((_, runs)) => *runs += 1,
+                None => reasons.push((run, 1)),
+            }
+        }
+        let (Skipped { seed, strategy, explanation, .. }, _) =
+            reasons.into_iter().min_by_key(|(_, runs)| Reverse(*runs))?;
+
+        Some(format!(
+            "the search skipped {} with an unknown verdict. {} repeats one with the commonest reason: {explanation}",
+            count(self.0.len(), "run"),
+            repeat(*seed, strategy)
+        ))
+    }
+}

@@ -15,8 +15,13 @@ pub use crate::programs::{
 };
 pub use crate::{
     base::{
-        cargo, clock::AwakeInstant, deadline::Deadline, format_version, http, input, options, parallel,
-        progress::with_ticker, speed::suggest_release, terminal::harmless,
+        cargo,
+        clock::AwakeInstant,
+        deadline::Deadline,
+        format_version, http, input, options, parallel,
+        progress::with_ticker,
+        speed::{SEARCH_PROFILE, suggest_faster_build},
+        terminal::harmless,
     },
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_deadline,

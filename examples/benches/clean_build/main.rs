@@ -7,6 +7,7 @@
 //! | `tutorial` | all commands of the tutorial, and then compiling one more node type | the baseline commit |
 //! | `demo` | `cargo workbench demo`, to its last verdict | the baseline commit |
 //! | `new` | the first `cargo test` in a crate made by `new`, with nothing to reuse | a crate with one turmoil test |
+//! | `search` | the first build, an edit and a search with the profile `search` | the default profile of an installed `new` |
 //! | `workspace` | `cargo test --workspace`, and all tests | the baseline commit |
 //! | `workspace` | `cargo quick-tests` | `cargo workbench demo` |
 //! | `node` | an echo node and the workbench | an echo node written by hand |
@@ -19,6 +20,7 @@ mod neighbours;
 mod new_crate;
 mod node;
 mod project;
+mod search;
 mod tutorial;
 
 use std::{
@@ -31,7 +33,7 @@ use std::{
 use project::Project;
 use test_support::measure;
 
-const PARTS: [&str; 6] = ["tutorial", "demo", "new", "workspace", "node", "neighbours"];
+const PARTS: [&str; 7] = ["tutorial", "demo", "new", "search", "workspace", "node", "neighbours"];
 
 /// The last release whose first build was optimised.
 const BASELINE: &str = "895d0435";
@@ -74,6 +76,9 @@ fn main() -> io::Result<()> {
     }
     if is_selected("new") {
         new_crate::measure(&clones.current, &scratch.0, rounds)?;
+    }
+    if is_selected("search") {
+        search::measure(&clones.current, &scratch.0)?;
     }
     if is_selected("workspace") {
         workspace(&clones)?;

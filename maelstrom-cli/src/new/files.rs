@@ -2,7 +2,7 @@
 
 use std::{fs, io, path::Path};
 
-use maelstrom_workbench::workload::WorkloadEntry;
+use maelstrom_workbench::{__private::SEARCH_PROFILE, workload::WorkloadEntry};
 
 use super::template;
 use crate::{invocation::Invocation, origin::Origin};
@@ -118,6 +118,7 @@ fn manifest(name: &str, template: Template, origin: &Origin, libraries: Librarie
 # Not part of a workspace in a directory above, whose profiles would replace these.
 [workspace]
 
+{SEARCH_PROFILE}
 {profiles}",
         package = package(name, template, origin, libraries),
     )

@@ -10,7 +10,7 @@ use std::{
 
 use super::{
     clock::AwakeInstant,
-    speed::suggest_release,
+    speed::suggest_faster_build,
     terminal::{current_test, write_to_terminal},
 };
 
@@ -42,7 +42,7 @@ impl ProgressLines {
     pub(crate) fn show(&mut self, describe: &dyn Fn() -> String) {
         if let Some(line) = self.line_at(self.start.elapsed(), describe) {
             write_to_terminal(&line);
-            suggest_release();
+            suggest_faster_build();
         }
     }
 

@@ -1,6 +1,6 @@
 //! What a build without optimisation changes.
 
-use std::{env, sync::Once, time::Duration};
+use std::{env, fs, path::Path, sync::Once, time::Duration};
 
 use maelstrom::driver_api::own_time::process_cpu_time;
 
@@ -12,19 +12,48 @@ pub(super) const SLOWDOWN: u32 = if cfg!(unoptimised) { 4 } else { 1 };
 /// The CPU time from which on another build pays. No default budget ends sooner without optimisation.
 const LONG: Duration = Duration::from_secs(10);
 
-/// Names the flag for full speed, once, if this build is not optimised and the process has computed for long.
-pub fn suggest_release() {
+/// The lines of a manifest that define the profile `search`.
+pub const SEARCH_PROFILE: &str = include_str!("search_profile.toml");
+
+/// Names a faster build, once, if this one is not optimised and the process has computed for long.
+pub fn suggest_faster_build() {
     static SUGGESTION: Once = Once::new();
 
     if cfg!(unoptimised) && process_cpu_time() >= LONG {
         SUGGESTION.call_once(|| {
-            // Only the alias sets this variable, and an installed program has no alias.
-            let is_alias = env::var_os("WORKBENCH_MANIFEST").is_some();
-            let example = if is_alias { "cargo workbench --release …" } else { "cargo test --release" };
-
-            write_to_terminal(&format!(
-                "note: this build is not optimised, and `--release` gives full speed, as in `{example}`"
-            ));
+            // Only the alias sets this variable. The programs that it tests have a build of their own.
+            let advice = if env::var_os("WORKBENCH_MANIFEST").is_some() {
+                "`cargo workbench --release …` is faster".to_owned()
+            } else {
+                advice_for_tests(&env::current_dir().unwrap_or_default())
+            };
+            write_to_terminal(&format!("note: this build is not optimised, and {advice}"));
         });
+    }
+}
+
+/// Cargo runs a test in the folder of its package. The profiles are in the manifest of the workspace, which may be above that.
+fn advice_for_tests(package: &Path) -> String {
+    let mut manifests =
+        package.ancestors().filter_map(|folder| fs::read_to_string(folder.join("Cargo.toml")).ok());
+    let advice = "`cargo test --profile search` is much faster";
+
+    if manifests.any(|manifest| manifest.contains("[profile.search]")) {
+        advice.to_owned()
+    } else {
+        format!("{advice}. First add these lines to the `Cargo.toml` of your workspace:\n\n{SEARCH_PROFILE}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_workspace_without_the_profile_is_shown_its_lines() {
+        let package = Path::new(env!("CARGO_MANIFEST_DIR"));
+
+        assert_eq!(advice_for_tests(package), "`cargo test --profile search` is much faster");
+        assert!(advice_for_tests(Path::new("/")).ends_with(SEARCH_PROFILE));
     }
 }

@@ -7,6 +7,7 @@
 //! | module | rule |
 //! | --- | --- |
 //! | [`workload`], [`checker`] | what clients do, how replies are read, and which checker decides |
+//! | [`typed`] | the workload of a test in the types of its node, with its model |
 //! | [`derived`] | the load that follows from a node's handlers |
 //! | [`service`], [`services`] | Maelstrom's services, and which one answers a request |
 //! | [`nemesis`], [`network`] | the faults, and the messages in flight that they act on |
@@ -58,6 +59,7 @@ pub(crate) mod schedule;
 pub mod service;
 pub(crate) mod services;
 pub(crate) mod tolerance;
+pub(crate) mod typed;
 pub(crate) mod unreadable;
 pub(crate) mod unseen_errors;
 pub mod workload;

@@ -143,7 +143,7 @@ impl SimulatedNode for AnyEngine {
     }
 
     fn take_output(&mut self, output: &mut Output) {
-        Self::take_output(self, output);
+        self.take_output_of_step(output);
     }
 
     fn output_len(&self) -> usize {

@@ -14,7 +14,7 @@ pub(super) const CHANGES: usize = NodeChange::ALL.len();
 /// The bounds of a model check. By default, messages are delivered in every order, and a trace can have one of each fault
 /// that the test declares: a [kill](Self::kills), a [lost](Self::losses) message for partitions or loss, a
 /// [duplicate](Self::duplicates), a [lost disk](Self::disk_losses) and a [leave](Self::leaves). If these faults wait for a
-/// [recovery](crate::nemesis::Nemesis::recovery), a trace takes only one node down. Once you set the bound of any fault, such as
+/// [recovery](crate::nemesis::Nemesis::recovery), a trace takes only one node down. Once you set any of these five bounds, as with
 /// `kills(0)`, the others are 0. One [upgrade](Self::upgrades) and one [join](Self::joins) stay, if the test has versions or spare nodes.
 ///
 /// Each bound applies to a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
@@ -170,7 +170,12 @@ impl Bounds {
 
     fn with_change(mut self, change: NodeChange, bound: u8) -> Self {
         self.changes[change as usize] = Some(bound);
-        Self { faults: FaultBounds::Named, ..self }
+
+        // Whoever bounds an upgrade or a join says nothing about failures.
+        if matches!(change, NodeChange::DiskLoss | NodeChange::Leave) {
+            self.faults = FaultBounds::Named;
+        }
+        self
     }
 
     /// Allows one of each of these faults, unless a bound of a fault is set. A search does not run the administration that a test
@@ -200,7 +205,9 @@ impl Bounds {
                     self.losses = 1
                 }
                 FaultKind::Messages(LinkFaultKind::Duplicate) => self.duplicates = 1,
-                FaultKind::Node(change) if !has_administration => self.changes[change as usize] = Some(1),
+                FaultKind::Node(change) if !has_administration => {
+                    _ = self.changes[change as usize].get_or_insert(1)
+                }
                 _ => {}
             }
         }

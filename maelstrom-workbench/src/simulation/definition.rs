@@ -28,7 +28,8 @@ use crate::{
         nemesis::FaultKind,
         network::SIMULATED_HOP,
         schedule::Schedule,
-        workload::{Typed, Workload},
+        typed::Typed,
+        workload::Workload,
     },
     model_check::{HashState, Specification},
     timed::{

@@ -14,7 +14,7 @@ use crate::{
     base::random::Stream,
     harness::{
         checker::{Model, StartModel, start_model},
-        workload::Typed,
+        typed::Typed,
     },
     model_check::Specification,
     timed::backend::{Scenario, ScenarioControls, ScenarioError},

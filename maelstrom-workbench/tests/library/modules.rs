@@ -23,10 +23,11 @@ const SINGLE_MODULES: [&str; 3] = ["diagnosis", "simulation", "public"];
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
-const COORDINATORS: [&str; 13] = [
+const COORDINATORS: [&str; 14] = [
     "injection.rs",
     "judging.rs",
     "live.rs",
+    "repetitions.rs",
     "requests.rs",
     "routing.rs",
     "stepping.rs",

@@ -131,7 +131,8 @@ impl Sandbox {
 
 /// Returns the program's stderr without the lines of long work. Whether there are any depends on the machine's speed.
 pub fn without_progress(stderr: &str) -> String {
-    const BEGINNINGS: [&str; 3] = ["diagnosing for ", "searching for ", "note: this build is not optimised"];
+    const BEGINNINGS: [&str; 4] =
+        ["diagnosing for ", "searching for ", "simulating for ", "note: this build is not optimised"];
     const ENDS: [&str; 4] = ["; diagnosing\n", " messages/s\n", " s left\n", " · stopping\n"];
 
     let is_progress = |line: &&str| {

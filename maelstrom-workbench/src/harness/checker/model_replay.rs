@@ -26,13 +26,17 @@ impl<'h> ModelReplay<'h> {
     }
 
     /// Whether the model refuses any request of a type, or else the last one from three more clients. So does that of a lock, for
-    /// which a node may let its client wait.
-    pub(crate) fn refuses(mut self, f: &str) -> bool {
-        let invocations = || self.history.invocations().map(|(invocation, _)| invocation);
-        let Some(last) = invocations().filter(|invocation| invocation.f == f).last() else { return false };
+    /// which a node may let its client wait. `has_others` says whether it also gets the other operations that may have happened.
+    pub(crate) fn refuses(mut self, f: &str, has_others: bool) -> bool {
+        let has_failed = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Fail);
+        let given = self.history.invocations();
+        let given = given
+            .filter(|(invocation, completion)| invocation.f == f || has_others && !has_failed(*completion));
 
-        let given = invocations().map(|invocation| (invocation, self.sender_of(invocation)));
-        let calls: Vec<_> = given.chain(["c9001", "c9002", "c9003"].map(|sender| (last, sender))).collect();
+        let mut calls: Vec<_> =
+            given.map(|(invocation, _)| (invocation, self.sender_of(invocation))).collect();
+        let Some(&(last, _)) = calls.iter().rfind(|(invocation, _)| invocation.f == f) else { return false };
+        calls.extend(["c9001", "c9002", "c9003"].map(|sender| (last, sender)));
 
         calls.into_iter().any(|(invocation, sender)| {
             let answer = self.perform(invocation, sender);

@@ -84,8 +84,9 @@ impl Assessor<'_> {
                     format!("a call of `{name}` was never answered: give its wait a limit"),
                 ),
                 Fact::Crashed if self.has_only_crashed(name) => {
-                    let text =
-                        format!("`{name}` never succeeded, and has returned the error `crash`: {error}");
+                    let text = format!(
+                        "`{name}` never succeeded, and has returned the error `crash`: {error}. It may need other `.values(…)`"
+                    );
                     self.result.causes.extend(self.unless_allowed(name, Allowance::Crash, &text));
                     continue;
                 }
@@ -115,7 +116,8 @@ impl Assessor<'_> {
 
     /// Whether each call of a handler has ended with `crash`. Other errors suggest that the load lacks the values that it needs.
     fn has_only_crashed(&self, name: &str) -> bool {
-        let Some(calls) = self.outcomes.calls.get(name) else { return false };
+        let calls = self.outcomes.calls.get(name).filter(|_| self.outcomes.has(name, Fact::Crashed));
+        let Some(calls) = calls else { return false };
         let mut errors = calls.errors.values().map(|error| &*error.least.name);
 
         !self.is_replay
@@ -161,7 +163,9 @@ impl Assessor<'_> {
         handlers.dedup_by_key(|handler| &handler.kind);
         handlers.sort_by_key(|handler| (handler.is_read(), self.needs_earlier_calls(handler)));
 
-        for handler in &handlers {
+        for handler in
+            handlers.iter().filter(|handler| !self.has_only_crashed(&handler.kind)).collect::<Vec<_>>()
+        {
             let Some(gap) = self.lack_of(handler).and_then(|text| self.gap(&handler.kind, &text)) else {
                 continue;
             };

@@ -13,7 +13,7 @@ use crate::{
     harness::{
         checker::{Verdict, Warning},
         record::Run,
-        workload::IDLE_MODEL,
+        typed::IDLE_MODEL,
     },
     model_check::{
         Oracle, Setup,

@@ -286,6 +286,14 @@ impl Histories {
         (!new.is_empty()).then(|| [known, &new].concat())
     }
 
+    /// Returns the requests and replies of a history, client by client if it has not kept their order.
+    pub(super) fn all_events(&self, id: HistoryId) -> Vec<MessageId> {
+        if let Tracking::Events(_) = self.tracking {
+            return self.events(id).to_vec();
+        }
+        self.history(id).operations().flat_map(|it| [Some(it.request), it.reply]).flatten().collect()
+    }
+
     /// Whether a client waits for no reply.
     pub(super) fn is_idle(&self, id: HistoryId, client: ClientIndex) -> bool {
         let client = &self.history(id).clients[client.index()];

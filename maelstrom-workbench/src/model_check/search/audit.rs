@@ -15,6 +15,7 @@ use super::{
     pass::Pass,
     random_walk::{RandomWalks, WalkCount},
 };
+use crate::base::layout::role_of;
 use crate::model_check::{
     FailingOrder, StateSpace,
     coverage::Audit,
@@ -68,6 +69,10 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         pass.result.failure.iter_mut().for_each(|failure| failure.is_shortest = false);
     } else {
         pass.result.audit = Some(Audit::Probed { merges, is_exact });
+
+        let nodes = pass.space.setup.nodes().iter().zip(&pass.space.servers.nodes);
+        let inexact = nodes.filter(|(_, table)| table.observed.has_inexact_merges);
+        pass.result.roles_merged_by_debug = inexact.map(|(name, _)| role_of(name)).collect();
     }
     Ok(pass)
 }

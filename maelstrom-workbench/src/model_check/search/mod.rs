@@ -32,7 +32,7 @@ use super::{
     state_space::Limits,
     watch::Watch,
 };
-use crate::base::{clock::AwakeInstant, speed::suggest_release};
+use crate::base::{clock::AwakeInstant, speed::suggest_faster_build};
 use crate::{harness::panics, model_check::trace::Origin};
 
 /// What is searched.
@@ -69,7 +69,7 @@ pub(crate) fn check(plan: Plan<'_>) -> Exploration {
     result = one_clock::add(result, plan, watch);
     result.time = start.elapsed();
 
-    suggest_release();
+    suggest_faster_build();
     result
 }
 

@@ -1,4 +1,4 @@
-//! After the end of a run, each node gets again the requests that it has last left without a reply.
+//! After the end of a run, each node is sent the requests again that it has last left without a reply.
 //!
 //! A timeout during a fault is legal, so a history can't tell a node that hangs for good. Any reply will do, also an error or a late
 //! one. The repetitions go into a record that is thrown away, since a repeated write would disturb a cluster that has converged.
@@ -165,8 +165,9 @@ impl Cluster<'_> {
         let requests: Vec<String> = self.unanswered.last.keys().map(describe).collect();
 
         let text = format!(
-            "{} got no reply after the run either, in {TRIES} tries over {} s without faults. If the nodes may stay silent, say so with \
-             `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`",
+            "a node seems to hang: after the run, {} got no reply to {TRIES} more tries in {} s without faults.\n\
+             Look for a deadlock, or for a lost message that is never sent again. If the node needs longer, raise `recovery_time`.\n\
+             If it may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`",
             format::list(&requests, "and"),
             length.as_secs()
         );

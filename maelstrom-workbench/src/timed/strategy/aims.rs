@@ -7,10 +7,12 @@ use smol_str::SmolStr;
 use crate::harness::nemesis::MessageFault;
 
 /// The last messages of each link and kind. Times count from the beginning of the main phase.
-#[derive(Default)]
-pub(super) struct Aims(BTreeMap<([usize; 2], SmolStr), Series>);
+pub(super) struct Aims {
+    /// It has not seen the messages before this time, so no fault may wait for one of them.
+    since: Duration,
+    series: BTreeMap<([usize; 2], SmolStr), Series>,
+}
 
-#[derive(Default)]
 struct Series {
     last_time: Duration,
     /// The number of messages of that time.
@@ -20,9 +22,14 @@ struct Series {
 }
 
 impl Aims {
+    pub(super) fn new(since: Duration) -> Self {
+        Self { since, series: BTreeMap::new() }
+    }
+
     /// Notes a message. Returns when its fault begins to wait, and how many messages it passes over, if there is such a time.
     pub(super) fn add(&mut self, link: [usize; 2], kind: SmolStr, now: Duration) -> Option<(Duration, u32)> {
-        let series = self.0.entry((link, kind)).or_default();
+        let first = Series { last_time: self.since, at_once: 0, start: self.since };
+        let series = self.series.entry((link, kind)).or_insert(first);
 
         if series.last_time < now {
             let start = MessageFault::start_of_wait(now, series.last_time);

@@ -1,6 +1,6 @@
 //! A strategy in a run: it gets the run's events, and the run gets its faults.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use smol_str::SmolStr;
 
@@ -56,16 +56,16 @@ impl Reactor {
     pub(crate) fn new(
         steering: &Steering,
         tolerance: Tolerance,
-        time_limit: Duration,
+        time: Range<Duration>,
         streams: Streams,
     ) -> Self {
         let mut random = streams.stream(&format!("strategy.{}", steering.strategy.name));
         let strategy = (steering.strategy.draw)(&mut random);
 
-        let mut state = State::new(tolerance, time_limit, random);
+        let mut state = State::new(tolerance, time.end, random);
         state.awaited_lateness = steering.awaited_lateness;
 
-        Self { strategy, state, has_started: false, has_reads: false, aims: Aims::default() }
+        Self { strategy, state, has_started: false, has_reads: false, aims: Aims::new(time.start) }
     }
 
     /// Draws all further choices from another seed.

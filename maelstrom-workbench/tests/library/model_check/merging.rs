@@ -154,10 +154,10 @@ fn the_walks_of_a_large_search_find_hidden_state_that_only_a_property_reads() {
 }
 
 #[test]
-fn a_large_search_says_that_it_has_relied_on_debug() {
+fn a_large_search_does_not_rely_on_a_handwritten_debug() {
     let bounds = Bounds::default().timers(3).operations(2);
     let sampled = "whether `Debug` shows all state";
-    assert_verdict(&quiet(None).every_order(bounds), Verdict::Valid, sampled);
+    assert_verdict(&quiet(None).every_order(bounds), Verdict::Unknown, sampled);
 
     let exact = quiet(None).fingerprint(|node| node.elements.clone()).every_order(bounds);
     exact.assert_valid();

@@ -26,7 +26,7 @@ fn forgetful() -> Simulation<Counter> {
 #[test]
 fn the_default_bounds_have_the_faults_of_the_test() {
     for test in [forgetful().nemesis(Nemesis::kills()), forgetful().survives([Nemesis::disk_losses()])] {
-        assert_eq!(test.every_order(Bounds::default().timers(1)).verdict(), Verdict::Invalid);
+        assert_eq!(test.every_order(Bounds::default().upgrades(0)).verdict(), Verdict::Invalid);
         test.every_order(Bounds::default().kills(0)).assert_valid();
     }
 

@@ -78,7 +78,7 @@ fn a_run_is_unknown_and_no_number_of_unknown_runs_accepts_it() {
     assert_eq!(report.verdict(), Verdict::Unknown);
 
     let failure = panic_of(|| report.assert_valid_or_unknown(5));
-    assert!(failure.contains("got no reply after the run either") && failure.contains(REMEDY), "{failure}");
+    assert!(failure.contains("a node seems to hang") && failure.contains(REMEDY), "{failure}");
 }
 
 #[test]
@@ -142,6 +142,71 @@ fn a_deadlock_is_unknown_in_each_mode() {
 
     let failure = panic_of(|| test.every_order(Bounds::default().operations(2)).assert_valid());
     assert!(failure.contains("they are stuck after this trace") && failure.contains(REMEDY), "{failure}");
+}
+
+/// `n0` has a queue whose `take` waits. The others refuse each request.
+#[derive(Debug, Default, Hash)]
+struct Queue {
+    items: u64,
+    waiting: Vec<Reply<Result<()>>>,
+}
+
+#[maelstrom::node]
+impl Queue {
+    #[rpc]
+    fn put(&mut self, ctx: &Context<Self>) -> Result<()> {
+        if ctx.id() != "n0" {
+            return Err(Error::temporarily_unavailable("ask n0"));
+        }
+        match self.waiting.pop() {
+            Some(reply) => reply.send(Ok(())),
+            None => self.items += 1,
+        }
+        Ok(())
+    }
+
+    #[rpc]
+    fn take(&mut self, ctx: &Context<Self>) -> Later<Result<()>> {
+        let (reply, later) = ctx.later();
+
+        if ctx.id() != "n0" {
+            reply.send(Err(Error::temporarily_unavailable("ask n0")));
+        } else if self.items > 0 {
+            self.items -= 1;
+            reply.send(Ok(()));
+        } else {
+            self.waiting.push(reply);
+        }
+        later
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Items(u64);
+
+#[maelstrom::node]
+impl Items {
+    #[rpc]
+    fn put(&mut self) {
+        self.0 += 1;
+    }
+
+    #[rpc]
+    fn take(&mut self) -> Result<()> {
+        self.0 = self.0.checked_sub(1).ok_or_else(|| Error::precondition_failed("it is empty"))?;
+        Ok(())
+    }
+}
+
+#[test]
+fn a_request_that_the_model_refuses_may_block_in_each_mode() {
+    let test = Simulation::<Queue>::model::<Items>().nodes(2).time_limit(Duration::from_secs(20));
+    let test =
+        test.load(|queue, random| if random.coin() { queue.put().into() } else { queue.take().into() });
+
+    test.clone().clients_per_node(2).seeds(0..20).run().assert_valid_or_unknown(5);
+    test.explore(20).assert_valid();
+    test.every_order(Bounds::default()).assert_valid();
 }
 
 /// Serves no read after a restart, since `topology` comes only once.

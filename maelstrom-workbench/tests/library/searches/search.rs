@@ -90,7 +90,8 @@ fn a_search_with_only_unknown_runs_is_unknown_and_not_shrunk() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 18 runs with an unknown verdict, the first with seed 0"
+        "the search skipped 18 runs with an unknown verdict. `.seeds(0..1).strategy(\"plain\").find(1)` repeats one with the commonest \
+         reason: no `generate` succeeded: 8 failed, 0 indeterminate"
     );
 
     let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();
@@ -113,8 +114,15 @@ fn runs_with_nothing_to_check_are_skipped_with_a_warning() {
     assert_eq!(report.verdict(), Verdict::Valid);
     let warnings = &report.runs()[0].warnings;
     assert!(
-        warnings.iter().any(|text| text.contains(" runs with an unknown verdict, the first with seed ")),
+        warnings.iter().any(|text| text.contains(" runs with an unknown verdict. `.seeds(")),
         "{warnings:?}"
+    );
+
+    let summary = report.coverage().unwrap().summary();
+    let counts: Vec<u64> = summary.split(' ').filter_map(|word| word.parse().ok()).collect();
+    assert!(
+        summary.ends_with("more had an unknown verdict") && counts.iter().sum::<u64>() == 60,
+        "{summary}"
     );
 }
 

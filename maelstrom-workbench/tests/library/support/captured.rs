@@ -17,11 +17,6 @@ pub(crate) fn visible_warnings(test: impl FnOnce()) -> Option<Vec<String>> {
     Some(warnings.map(|line| line.split_once(": ").unwrap().1.to_owned()).collect())
 }
 
-/// Like [`visible_warnings`], for what `--show-output` shows.
-pub(crate) fn printed(test: impl FnOnce()) -> Option<String> {
-    Some(String::from_utf8(run_again(test)?.stdout).unwrap())
-}
-
 fn run_again(test: impl FnOnce()) -> Option<Output> {
     if env::var_os(CHILD).is_some() {
         test();

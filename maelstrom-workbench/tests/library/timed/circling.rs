@@ -224,3 +224,37 @@ fn deep_as_many_hops_pass_with_tokens_or_with_a_higher_limit() {
         assert_eq!(test.rate(10.0).time_limit(Duration::from_secs(10)).run_seed(0).verdict(), Verdict::Valid);
     }
 }
+
+/// Each heartbeat starts one more endless exchange, as in a Raft whose follower always refuses.
+#[derive(Debug, Default)]
+struct Prober;
+
+#[maelstrom::node]
+impl Prober {
+    #[every(100ms)]
+    fn heartbeat(&self, ctx: &Context<Self>) {
+        if ctx.id() == "n0" {
+            ctx.peer("n1").probe();
+        }
+    }
+
+    #[message]
+    fn probe(ctx: &Context<Self>) {
+        ctx.peer("n0").refuse();
+    }
+
+    #[message]
+    fn refuse(ctx: &Context<Self>) {
+        ctx.peer("n1").probe();
+    }
+}
+
+#[test]
+fn chains_of_timers_that_pile_up_end_a_run_soon() {
+    let test = Simulation::<Prober>::without_model().nodes(2).latency(Duration::from_millis(5));
+    let run = test.time_limit(Duration::from_secs(40)).run_seed(0);
+
+    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert!(run.explanations()[0].starts_with("messages never stop: "), "{:?}", run.explanations());
+    assert!(run.servers.sent < 250_000, "{}", run.servers.sent);
+}

@@ -98,7 +98,8 @@ fn a_silent_node_is_unknown_until_it_has_had_ten_seconds() {
 
     let short = simulation.clone().time_limit(secs(2)).run_seed(0);
     assert_eq!(outcome(&short), (Verdict::Unknown, vec![]));
-    assert_eq!(short.explanations(), ["all 5 operations at n1 timed out"]);
+    assert_eq!(short.explanations()[0], "all 5 operations at n1 timed out");
+    assert!(short.explanations()[1].starts_with("a node seems to hang"));
 
     let long = simulation.time_limit(secs(8)).run_seed(0);
     let problem = "n1 did not reply to any of 10 requests, though there were no faults";

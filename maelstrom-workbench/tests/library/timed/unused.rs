@@ -46,7 +46,7 @@ fn typed() -> Simulation<Chatty> {
 fn warnings(test: &Simulation<Chatty>) -> Vec<String> {
     let report = test.run();
 
-    assert_eq!(report.verdict(), Verdict::Valid);
+    assert_eq!(report.runs()[0].verdict(), Verdict::Valid);
     report.runs()[0].all_warnings()
 }
 

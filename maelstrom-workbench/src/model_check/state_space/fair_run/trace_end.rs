@@ -176,8 +176,8 @@ impl FairRun<'_> {
                 let request = space.messages.get(call.request);
 
                 space.verdicts.unanswered.add_endless(request, || {
-                    let events = space.clients.histories.events(state.history);
-                    let recording = TraceRecording::from_events(&space.setup, &space.messages, events);
+                    let events = space.clients.histories.all_events(state.history);
+                    let recording = TraceRecording::from_events(&space.setup, &space.messages, &events);
                     space.setup.workload().may_block(recording.history(), &request.label().kind)
                 });
             }

@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     Value,
-    harness::{checker::Options, record::Run, workload::Typed},
+    harness::{checker::Options, record::Run, typed::Typed},
     report::{
         html::RunInfo,
         results::{CappedRecorder, RunHeader, Store},

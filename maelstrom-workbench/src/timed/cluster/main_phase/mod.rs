@@ -160,7 +160,7 @@ impl MainPhase {
             Box::new(Reactor::new(
                 &steering,
                 config.tolerance(),
-                config.time_limit,
+                start..config.time_limit,
                 Streams::new(config.seed),
             ))
         });

@@ -1,17 +1,22 @@
 //! Operations in a node's own types.
 
+mod one_way;
+
 use std::sync::Arc;
 
 use maelstrom_check::checker::{CheckResult, Options, Verdict};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, one_way::OneWayEffects};
+use self::one_way::OneWayEffects;
 use crate::{
     Value,
     base::{
         history::{History, Operation, declared_fields},
         random::Stream,
     },
-    harness::checker::{ModelReplay, StartModel, check_with},
+    harness::{
+        checker::{ModelReplay, StartModel, check_with},
+        workload::{Generator, GeneratorContext, Op, RequestBody, Workload},
+    },
 };
 
 /// Why a test proves nothing whose model has got no operation.
@@ -67,8 +72,13 @@ impl Workload for Typed {
     }
 
     fn may_block(&self, history: &History, kind: &str) -> bool {
-        let refuses = |start| ModelReplay::new(start, history, self.independent_by.as_deref()).refuses(kind);
-        self.outside_model.iter().any(|f| f == kind) || self.model.is_none_or(refuses)
+        let Some(start) = self.model.filter(|_| self.outside_model.iter().all(|f| f != kind)) else {
+            return true;
+        };
+        let replay = || ModelReplay::new(start, history, self.independent_by.as_deref());
+
+        // The other operations may have been lost, or may have come in another order.
+        replay().refuses(kind, false) || replay().refuses(kind, true)
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {

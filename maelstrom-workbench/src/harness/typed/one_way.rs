@@ -67,8 +67,8 @@ impl OneWayEffects {
             .find(|(_, effect)| !effect.is_shown && effect.changed_replies >= MIN_CHANGED_REPLIES)?;
 
         Some(format!(
-            "`{kind}` changes the replies of the model, but those of the nodes are as if each `{kind}` was lost. If the nodes may \
-             ignore it, remove its handler from the model"
+            "`{kind}` changes the replies of the model, but those of the nodes are as if each `{kind}` was lost. If its effect \
+             comes late, raise `time_limit`. If the nodes may ignore it, remove its handler from the model"
         ))
     }
 

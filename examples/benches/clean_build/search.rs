@@ -1,0 +1,100 @@
+//! A search in a crate with the profiles of an installed `new`: the profile `search` against the default one.
+
+use std::{fs, io, path::Path, time::Duration};
+
+use maelstrom_workbench::__private::SEARCH_PROFILE;
+
+use crate::{
+    print_row,
+    project::{Project, median_cpu},
+};
+
+const PROFILES: &str = include_str!("../../../maelstrom-cli/src/new/profiles.toml");
+const RAFT: &str = "examples/benches/published/designs/raft";
+const EDITED: &str = "fn vote(&mut self, ctx: &Context<Self>, term: Term) {";
+const EDITS: usize = 3;
+
+/// Raft with changes of its members. The test of an overflow shows that a profile has kept the checks of the crate.
+const LIBRARY: &str = r#"
+    #![cfg(test)]
+    #![allow(dead_code)]
+
+    mod raft;
+
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    enum Variant { Flawed, Fixed }
+
+    #[test]
+    fn search() {
+        raft::cluster(Variant::Fixed).find(16).assert_valid();
+    }
+
+    #[test]
+    #[should_panic = "overflow"]
+    fn overflow() {
+        std::hint::black_box(std::hint::black_box(u8::MAX) + 1);
+    }
+"#;
+
+struct Times {
+    first_build: Duration,
+    edit: Duration,
+    search: Duration,
+}
+
+pub(crate) fn measure(clone: &Project, scratch: &Path) -> io::Result<()> {
+    let path = |folder: &str| serde_json::Value::from(clone.directory.join(folder).to_string_lossy());
+    let (node, workbench) = (path("maelstrom-node"), path("maelstrom-workbench"));
+    let manifest = format!(
+        r#"
+        [workspace]
+        [package]
+        name = "searched"
+        edition = "2024"
+        [dependencies]
+        maelstrom = {{ path = {node} }}
+        serde = {{ version = "1", features = ["derive"] }}
+        [dev-dependencies]
+        maelstrom-workbench = {{ path = {workbench}, default-features = false }}
+        {SEARCH_PROFILE}
+        {PROFILES}"#
+    );
+
+    let lock = clone.directory.join("Cargo.lock");
+    let project = Project::create(&scratch.join("searched"), &manifest, ("src/lib.rs", LIBRARY), &lock)?;
+
+    let raft = project.directory.join("src/raft");
+    fs::create_dir(&raft)?;
+    for file in fs::read_dir(clone.directory.join(RAFT))? {
+        let file = file?;
+        fs::copy(file.path(), raft.join(file.file_name()))?;
+    }
+
+    let (default, search) = (times(&project, "test")?, times(&project, "search")?);
+    print_row(
+        "first build of the profile `search`, against the default",
+        search.first_build,
+        default.first_build,
+    );
+    print_row("an edit of the node", search.edit, default.edit);
+    print_row("Raft's `find(16)`", search.search, default.search);
+    Ok(())
+}
+
+fn times(project: &Project, profile: &str) -> io::Result<Times> {
+    let test = |rest: &[&str]| project.cpu(&[&["test", "--lib", "--profile", profile], rest].concat());
+    let first_build = test(&["--no-run"])?;
+    test(&["overflow"])?;
+
+    // Each edit changes the body of a handler.
+    let node = project.directory.join("src/raft/server.rs");
+    let source = fs::read_to_string(&node)?;
+    let mut edits = Vec::new();
+
+    for edit in 0..EDITS {
+        assert!(source.contains(EDITED), "the node has no line `{EDITED}`");
+        fs::write(&node, source.replace(EDITED, &format!("{EDITED} std::hint::black_box({edit});")))?;
+        edits.push(test(&["--no-run"])?);
+    }
+    Ok(Times { first_build, edit: median_cpu(&edits), search: test(&["search"])? })
+}

@@ -21,8 +21,8 @@ const LIBRARY: &str = r#"
 
     mod raft;
 
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-    enum Variant { Flawed, Fixed }
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+    enum Variant { Flawed, #[default] Fixed }
 
     #[test]
     fn search() {

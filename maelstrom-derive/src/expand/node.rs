@@ -247,9 +247,11 @@ fn event_name(model: &Model, names: &Names) -> TokenStream {
     let (krate, event) = (&model.krate, &names.event);
     let (_, ty_generics, _) = model.generics.split_for_impl();
 
-    let arms = model.events.iter().map(|EventHandler { callee, variant, .. }| {
+    let arms = model.events.iter().map(|EventHandler { callee, variant, every, .. }| {
         let (cfg, spelling, method) = (&callee.cfg, variant.to_string(), callee.method.unraw().to_string());
-        quote!(#cfg #event::#variant { .. } => #krate::__private::EventName::of_method(#spelling, #method),)
+        let name = if every.is_some() { quote!(of_timer) } else { quote!(of_method) };
+
+        quote!(#cfg #event::#variant { .. } => #krate::__private::EventName::#name(#spelling, #method),)
     });
     let part_arms = parts::name_arms(model, names);
     let marker =

@@ -17,12 +17,24 @@ pub struct EventName {
     declared: SmolStr,
     /// The `Debug` text of the event, if the node or part that handles it is written by hand.
     debug_text: Option<SmolStr>,
+    /// Whether its method has `#[every]`.
+    is_timer: bool,
 }
 
 impl EventName {
     /// Returns the name of a method's event, which is this variant.
     pub fn of_method(variant: &'static str, method: &'static str) -> Self {
-        Self { variant: Some(variant), declared: SmolStr::new_static(method), debug_text: None }
+        Self {
+            variant: Some(variant),
+            declared: SmolStr::new_static(method),
+            debug_text: None,
+            is_timer: false,
+        }
+    }
+
+    /// The same for a method with `#[every]`, which users know as a timer.
+    pub fn of_timer(variant: &'static str, method: &'static str) -> Self {
+        Self { is_timer: true, ..Self::of_method(variant, method) }
     }
 
     /// Returns the name that an owner has for this event of its part or module, which it wraps in this variant.
@@ -33,7 +45,8 @@ impl EventName {
 
     /// Returns the name of an event of a node without the macro, which has only its `Debug` text.
     pub(crate) fn by_hand(event: &dyn fmt::Debug) -> Self {
-        Self { variant: None, declared: SmolStr::default(), debug_text: Some(format_smolstr!("{event:?}")) }
+        let debug_text = Some(format_smolstr!("{event:?}"));
+        Self { variant: None, declared: SmolStr::default(), debug_text, is_timer: false }
     }
 
     /// Returns the method after its parts and its module, as in `election.time_out`. The options of a test accept this name.
@@ -51,10 +64,12 @@ impl EventName {
 
 impl fmt::Display for EventName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let noun = if self.is_timer { "timer" } else { "event" };
+
         if f.alternate() {
-            write!(f, "the event `{}`", self.path())
+            write!(f, "the {noun} `{}`", self.path())
         } else {
-            write!(f, "the event `{}`", self.variant())
+            write!(f, "the {noun} `{}`", self.variant())
         }
     }
 }

@@ -20,13 +20,12 @@ impl FirstRun<'_> {
     /// as the limits allow.
     pub(super) fn with_all_states(&self) -> Result<Run, RerunError> {
         let run = self.with_details(Journal::Missing)?;
-        let all_times = Duration::ZERO..=Duration::MAX;
-        if self.run.failure_window() == all_times {
+        if self.run.failure_window() == (Duration::ZERO..=Duration::MAX) {
             return Ok(run);
         }
 
         let mut config = self.recording(Journal::Recorded);
-        config.states = Some(all_times);
+        config.states = Some(Duration::ZERO..=run.duration);
         config.experiment.steps_with_states =
             Some(run.steps.saturating_sub(affordable_steps(&run.states)) + 1..);
 

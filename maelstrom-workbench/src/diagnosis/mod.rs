@@ -204,7 +204,9 @@ impl FirstRun<'_> {
         }
 
         let layout = &self.config.layout;
-        let mut rerun = |config: ClusterOptions| {
+        let mut rerun = |mut config: ClusterOptions| {
+            config.experiment.is_unexplained = true;
+
             let mut transcriber = Transcriber::default();
             let run = self.simulator.rerun(config, &mut transcriber).ok()?;
             Some((run, transcriber))
@@ -232,11 +234,12 @@ impl FirstRun<'_> {
         let smaller = self.of_shrunk(&shrunk, &transcript);
         smaller.confirm(effort, progress.deadline_of_part(1)).map_err(Divergence::of_shrunk_run)?;
 
-        // The attempts have not followed their liveness properties.
-        if shrunk.run.has_liveness_problem()
-            && let Ok(rerun) = smaller.with_details(Journal::Recorded)
+        // The attempts have neither described their states, nor followed their liveness properties.
+        let config = ClusterOptions { states: None, ..smaller.recording(Journal::Recorded) };
+        if shrunk.run.problems.iter().any(|problem| problem.kind.property().is_some())
+            && let Ok(rerun) = smaller.rerun(config)
         {
-            shrunk.run.take_liveness_texts(&rerun);
+            shrunk.run.take_texts_of_properties(&rerun);
         }
         Ok(Some((shrunk, transcript)))
     }
@@ -256,7 +259,8 @@ impl FirstRun<'_> {
         let journal = journal == Journal::Missing;
 
         let mut config = self.config.clone().with_journal(journal);
-        config.states = Some(self.run.failure_window());
+        let (start, end) = self.run.failure_window().into_inner();
+        config.states = Some(start..=end.min(self.run.duration));
         config.experiment.lapses = self.run.has_liveness_problem();
         config
     }
@@ -264,7 +268,7 @@ impl FirstRun<'_> {
     /// `rerun` has made the same steps.
     fn with_details_of(&self, rerun: Run) -> Run {
         let mut run = self.run.clone();
-        run.take_liveness_texts(&rerun);
+        run.take_texts_of_properties(&rerun);
 
         let Run { journal, logs, statuses, states, timer_handlers, .. } = rerun;
         Run { journal, logs, statuses, states, timer_handlers, ..run }

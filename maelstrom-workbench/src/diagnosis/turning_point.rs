@@ -135,6 +135,7 @@ impl ChanceSampler<'_> {
             config.experiment.redraw = Some((at, self.runs as u64));
             // One history with many indeterminate operations could take longer to check than all runs together.
             config.experiment.quick_checks = true;
+            config.experiment.is_unexplained = true;
 
             chance.runs += 1;
             chance.failed +=

@@ -151,6 +151,8 @@ pub struct Experiment {
     pub steps_with_states: Option<RangeFrom<u64>>,
     /// Whether a liveness property that fails says when it stopped holding. That takes an evaluation after each step.
     pub lapses: bool,
+    /// Whether a property that fails leaves out the states of the nodes. Formatting them can cost more than the run.
+    pub is_unexplained: bool,
 }
 
 /// The rules of a run that a steps file names, where they are not the default. With them, its steps still mean the same run.

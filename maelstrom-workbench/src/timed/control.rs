@@ -123,6 +123,7 @@ impl<'r> ControlRuns<'r> {
             ClusterOptions { time_limit, seed, ..self.config.replaying(schedule).with_journal(false) };
         config.experiment.only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
         config.experiment.quick_checks = true;
+        config.experiment.is_unexplained = true;
         // A control run has up to two loads and two recoveries.
         config.limits.messages = config.limits.messages.saturating_mul(3);
 

@@ -21,7 +21,7 @@ mod single_messages;
 pub(crate) mod smaller_schedules;
 mod time_jumps;
 
-use std::{fmt, ops::ControlFlow, time::Duration};
+use std::{collections::BTreeSet, fmt, ops::ControlFlow, time::Duration};
 
 pub use self::description::{describe, describe_run};
 use self::smaller_schedules::{size, with_faults, with_operations};
@@ -51,6 +51,8 @@ const FEW_OPERATIONS: usize = 6;
 
 /// With more operations and faults, a run is long even if the effort allows some reruns of it.
 const LONG_SCHEDULE: usize = 1_000;
+/// Fewer steps go one by one about as quickly as node by node.
+const MANY_STEPS: usize = 100;
 
 /// The time up to the anomaly is divided by each of these, since a checker need not name the first case.
 const PARTS_OF_BEGINNING: [u32; 4] = [64, 16, 4, 1];
@@ -333,9 +335,29 @@ impl Shrinker<'_> {
             return;
         }
 
+        if self.best.steps.len() > MANY_STEPS {
+            self.reduce_served_nodes();
+        }
+
         let all = self.best.clone();
         self.reduce(smaller_schedules::operations(&all), |operations| with_operations(&all, operations));
         self.relink();
+    }
+
+    /// Removes all operations of a node at once. Those of different nodes alternate, so no piece of the schedule has only needless ones.
+    fn reduce_served_nodes(&mut self) {
+        let all = self.best.clone();
+        let operations = smaller_schedules::operations(&all);
+        let node_of = |step: &Step| match step.action {
+            Scheduled::Op { worker, .. } => Some(worker % all.nodes.len()),
+            Scheduled::Fault(_) => None,
+        };
+
+        let served: BTreeSet<_> = operations.iter().map(node_of).collect();
+        self.reduce(Vec::from_iter(served), |kept| {
+            let left = operations.iter().filter(|step| kept.contains(&node_of(step)));
+            with_operations(&all, &left.cloned().collect::<Vec<_>>())
+        });
     }
 
     /// A link to a removed call is a fixed id, and would keep all the calls that count up to that id.

@@ -181,6 +181,14 @@ impl MessageEvent {
             }
         }
     }
+
+    /// Describes the arrival of its message, at this time by the history's clock.
+    pub(crate) fn arrival(&self, time: u64) -> String {
+        let MessageFault { from, to, kind, .. } = &self.fault;
+        let kind = self.carries.as_deref().unwrap_or(kind);
+
+        format!("`{kind}` from {from} to {to} arrived after {}", format::time(time.saturating_sub(self.time)))
+    }
 }
 
 /// ``at 2.20 s `vote` from n1 to n0 was dropped``.

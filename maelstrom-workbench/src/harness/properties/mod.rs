@@ -74,6 +74,8 @@ pub(crate) struct Property {
 /// Evaluates the properties of a test in the scenes that a scheduler shows it.
 pub(crate) struct Monitor {
     watched: Vec<Watched>,
+    /// Whether a violation that [`observe`](Self::observe) finds shows the states of the nodes.
+    pub(crate) describes_states: bool,
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -108,7 +110,10 @@ impl Monitor {
 
         // No property may fail in a scene that an assumption rules out.
         let (assumed, others): (Vec<_>, Vec<_>) = properties.iter().partition(|it| it.when == When::Assumed);
-        Self { watched: assumed.into_iter().chain(others).cloned().map(watch).collect() }
+        Self {
+            watched: assumed.into_iter().chain(others).cloned().map(watch).collect(),
+            describes_states: true,
+        }
     }
 
     /// Evaluates all liveness properties in each scene, so that a violation can say when its property stopped holding.
@@ -210,12 +215,13 @@ impl Monitor {
                 Ok(None) => continue,
                 Ok(Some(holds)) => holds,
                 Err(_) if watched.property.when == When::Eventually && !is_end => false,
+                Err(panic) if !self.describes_states => return Err(panic),
                 Err(panic) => return Err(panic.showing(states::describe(scene))),
             };
             if !holds && watched.property.when == When::Assumed {
                 return Err(watched.property.violation(ViolationKind::Assumption, moment));
             }
-            if !holds && (is_end || watched.property.when == When::Always) {
+            if !holds && self.describes_states && (is_end || watched.property.when == When::Always) {
                 watched.explain(scene);
             }
 

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use maelstrom_check::__private::shortened_with_size;
 
 /// The maximum size of all texts, in bytes.
-const MAX_BYTES: usize = 32 << 20;
+pub(super) const MAX_BYTES: usize = 32 << 20;
 /// The maximum length of one text, in characters.
 const MAX_CHARS: usize = 1 << 20;
 
@@ -37,6 +37,11 @@ impl<T> Recent<T> {
         {
             self.bytes -= (self.text_of)(&mut oldest).len();
         }
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.items.clear();
+        self.bytes = 0;
     }
 
     pub(super) fn into_vec(self) -> Vec<T> {

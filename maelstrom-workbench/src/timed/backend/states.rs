@@ -1,8 +1,11 @@
 //! The states of nodes after their steps, in a run that records them.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
 
-use super::{HandlerNames, recent::Recent};
+use super::{
+    HandlerNames,
+    recent::{MAX_BYTES, Recent},
+};
 use crate::{
     base::journal::Cause,
     harness::{
@@ -19,6 +22,19 @@ pub(super) struct States {
     recent: Recent<NodeState>,
     max_count: usize,
     timer_handlers: BTreeMap<(Duration, usize), Vec<String>>,
+    budget: Budget,
+}
+
+/// Only the last states are kept, so large ones are not formatted long before the end of their time.
+#[derive(Default)]
+struct Budget {
+    /// The steps that were to record a state, and the time of the first.
+    steps: u64,
+    since: Duration,
+    /// The size of all texts so far, and that of the last one.
+    bytes: usize,
+    last_bytes: usize,
+    is_skipping: bool,
 }
 
 impl States {
@@ -29,7 +45,20 @@ impl States {
             recent: Recent::new(max_count, |state| &mut state.text),
             max_count,
             timer_handlers: BTreeMap::new(),
+            budget: Budget::default(),
         }
+    }
+
+    /// Returns whether a step is to format its state. `times` are those in which the run records states.
+    pub(super) fn admit(&mut self, now: Duration, times: &RangeInclusive<Duration>) -> bool {
+        let was_skipping = self.budget.is_skipping;
+        self.budget.count_step(now, *times.end());
+
+        // Across a gap, a report would give the changes of other steps to the next one.
+        if was_skipping && !self.budget.is_skipping {
+            self.recent.clear();
+        }
+        !self.budget.is_skipping
     }
 
     /// Adds the state after a step in which these handlers ran.
@@ -46,11 +75,32 @@ impl States {
             self.timer_handlers.pop_first();
         }
 
+        self.budget.bytes += state.text.len();
+        self.budget.last_bytes = state.text.len();
         self.recent.push(state);
     }
 
     pub(super) fn add_to(self, run: &mut Run) {
         run.states = self.recent.into_vec();
         run.timer_handlers = self.timer_handlers;
+    }
+}
+
+impl Budget {
+    #[expect(clippy::cast_precision_loss, reason = "it is an estimate")]
+    fn count_step(&mut self, now: Duration, end: Duration) {
+        if self.steps == 0 {
+            self.since = now;
+        }
+        self.steps += 1;
+
+        let passed = now.saturating_sub(self.since).max(Duration::from_nanos(1));
+        let later_steps = self.steps as f64 * end.saturating_sub(now).div_duration_f64(passed);
+        let is_far_from_end = later_steps * self.last_bytes as f64 > MAX_BYTES as f64;
+
+        if self.is_skipping && !is_far_from_end {
+            self.bytes = 0;
+        }
+        self.is_skipping = is_far_from_end && self.bytes > MAX_BYTES;
     }
 }

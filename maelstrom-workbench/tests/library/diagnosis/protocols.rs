@@ -86,7 +86,7 @@ fn statuses_stand_between_the_steps_and_at_the_node_that_a_fault_hits() {
             0.000 s  n1 was killed [n1: follower, term 0]
             0.000 s  process 1 (at n1): write → not completed
             0.980 s    [n0: follower, term 0]
-            so the invariant "a leader is up" is violated after n0 handled the event `hand_over` (at 0.980 s)
+            so the invariant "a leader is up" is violated after n0 handled the timer `hand_over` (at 0.980 s)
               n0, n2: Member { term: 0, leads: false, streak: 0 }
     "#]].assert_eq(&story_of(&panic_of(|| test.run().assert_valid())));
 }
@@ -99,7 +99,7 @@ fn a_run_that_is_not_shrunk_tells_its_end_without_the_refused_operations() {
     expect![[r#"
         the Member test is invalid with seed 2 (1 of 1 seeds failed)
             (the report has 144 more operations)
-            12.991 s    [n2: follower, term 17] [n1: follower, term 18] [n0: leader, term 19]
+            12.991 s    by now [n2: follower, term 17] [n1: follower, term 18] [n0: leader, term 19]
             13.125 s  process 0 (at n0): write → ok after 2 ms
             13.489 s  process 0 (at n0): write → ok after 0.5 ms
             13.550 s  process 0 (at n0): write → ok after 1.4 ms
@@ -184,7 +184,7 @@ fn a_trace_names_the_call_that_times_out() {
     expect![[r#"
         0. the clients choose their operations
         1. a timer of n0 fires
-        ↳ it handles the event `probe`
+        ↳ it handles the timer `probe`
         2. a timer of n0 fires
         ↳ it times out (no reply from n1 to `ping` within 1s), and handles `probe`"#]]
     .assert_eq(&steps.join("\n"));
@@ -212,7 +212,7 @@ fn only_a_failing_run_follows_a_liveness_property() {
     assert_eq!(evaluations.load(Relaxed), 1);
 
     let report = test(3).run();
-    let lapse = "it stopped holding at 14.999 s, after n0 handled the event `probe`, and never held again";
+    let lapse = "it stopped holding at 14.999 s, after n0 handled the timer `probe`, and never held again";
     for text in [report.runs()[0].explanations().join("\n"), panic_of(|| report.assert_valid())] {
         assert!(text.contains(lapse), "{text}");
     }

@@ -151,7 +151,7 @@ fn a_trace_has_replies_and_names_and_replays_as_printed_or_as_saved_before() {
         ↳ n0 → c0: charge_ok
         2. n0 → n1: $reliable/debit {"first":0,"messages":[{"type":"debit"}],"stream":241277072459285}
         3. a timer of n1 fires
-        ↳ it handles the event `check_debts`
+        ↳ it handles the timer `check_debts`
         so the invariant "nothing is overdue" is violated after the last step"#]]
     .assert_eq(&story(&said));
 

@@ -122,9 +122,9 @@ fn a_loop_with_rising_values_is_told_once() {
         1. c0 → n0: count
         ↳ n0 → c0: count_ok
         ↳ [n0: sends]
-        ↳ 0.100 s into the recovery, n0 handles the event `flush`
+        ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":1} [n1: has a copy]
-        ↳ 0.200 s into the recovery, n0 handles the event `flush`
+        ↳ 0.200 s into the recovery, n0 handles the timer `flush`
         ↳ 0.200 s into the recovery, n0 → n1: overwrite {"value":2}
         ↳ (the last 2 steps are one turn of a loop, which repeats 98 more times with other values, until 10.000 s)"#]]
     .assert_eq(&story(&never_silent(), "c0 → n0: count"));
@@ -136,7 +136,7 @@ fn a_loop_without_an_effect_is_told_once_if_a_liveness_property_fails() {
         1. c0 → n0: repeat
         ↳ n0 → c0: repeat_ok
         ↳ [n0: sends]
-        ↳ 0.100 s into the recovery, n0 handles the event `flush`
+        ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":0}
         ↳ (the last 2 steps are one turn of a loop, which repeats 99 more times, until 10.000 s)"#]]
     .assert_eq(&story(&never_silent(), "c0 → n0: repeat"));
@@ -150,12 +150,12 @@ fn the_turn_in_which_an_invariant_breaks_follows_the_loop() {
         1. c0 → n0: count
         ↳ n0 → c0: count_ok
         ↳ [n0: sends]
-        ↳ 0.100 s into the recovery, n0 handles the event `flush`
+        ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":1} [n1: has a copy]
-        ↳ 0.200 s into the recovery, n0 handles the event `flush`
+        ↳ 0.200 s into the recovery, n0 handles the timer `flush`
         ↳ 0.200 s into the recovery, n0 → n1: overwrite {"value":2}
         ↳ (the last 2 steps are one turn of a loop, which repeats 17 more times with other values, until 1.900 s)
-        ↳ 2.000 s into the recovery, n0 handles the event `flush`
+        ↳ 2.000 s into the recovery, n0 handles the timer `flush`
         ↳ 2.000 s into the recovery, n0 → n1: overwrite {"value":20}"#]]
     .assert_eq(&story(&test, "c0 → n0: count"));
 }
@@ -172,7 +172,7 @@ fn a_step_is_followed_by_the_status_that_it_has_changed() {
         ↳ n0 → c0: count_ok
         ↳ [n0: sends]
         3. a timer of n0 fires
-        ↳ it handles the event `flush`
+        ↳ it handles the timer `flush`
         4. n0 → n1: overwrite {"value":1}
         ↳ [n1: has a copy]"#]]
     .assert_eq(&story(&test, steps));

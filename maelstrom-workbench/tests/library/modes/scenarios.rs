@@ -258,7 +258,7 @@ fn a_broken_property_names_the_step() {
         "the invariant \"no node knows the value\" is violated after n0 handled `write` from c0"
     );
     let on_timer = Simulation::<Ticking>::without_model().always("no tick", |nodes| nodes[0].ticks == 0);
-    let text = "the invariant \"no tick\" is violated after n0 handled the event `tick`";
+    let text = "the invariant \"no tick\" is violated after n0 handled the timer `tick`";
     assert_eq!(problem(&on_timer.run_seed(0)), text);
     let run = simulation().always("n3 is there", |nodes| nodes[3].value < 9).run_seed(0);
     assert!(problem(&run).starts_with("\"n3 is there\" panicked at "), "{}", problem(&run));

@@ -252,7 +252,7 @@ impl Prober {
 #[test]
 fn chains_of_timers_that_pile_up_end_a_run_soon() {
     let test = Simulation::<Prober>::without_model().nodes(2).latency(Duration::from_millis(5));
-    let run = test.time_limit(Duration::from_secs(40)).run_seed(0);
+    let run = test.always("anything goes", |_| true).time_limit(Duration::from_secs(40)).run_seed(0);
 
     assert_eq!(run.verdict(), Verdict::Invalid);
     assert!(run.explanations()[0].starts_with("messages never stop: "), "{:?}", run.explanations());

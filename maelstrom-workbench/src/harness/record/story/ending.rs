@@ -139,7 +139,7 @@ impl Run {
     /// Returns the last one of each message that keeps coming after the load has ended.
     ///
     /// Timers drift and latencies vary, so turns have no fixed order. Each type on each link is therefore judged by its own rhythm.
-    fn turn_of_loop(&self, hops: &[Hop<'_>]) -> Option<Ending> {
+    fn turn_of_loop<'h>(&self, hops: &'h [Hop<'h>]) -> Option<Ending> {
         let entries = self.history.outline().client_operations().map(|(_, entry)| entry);
         let (last, load): (Vec<_>, Vec<_>) =
             entries.filter(|entry| entry.kind == Kind::Invoke).partition(|entry| entry.is_final);
@@ -152,14 +152,39 @@ impl Run {
         }
 
         let end = self.time_of_failure();
-        let lasting = series.values().filter(|hops| hops[0].time < final_phase && goes_on(hops, end));
-        let mut turn: Vec<&Hop<'_>> = lasting.map(|hops| hops[hops.len() - 1]).collect();
+        let lasts = |hops: &[&Hop<'_>]| hops[0].time < final_phase && goes_on(hops, end);
+
+        // One type may be an acceptance and a refusal in turn. If no content recurs, the last message stands for all.
+        let mut turn: Vec<&Hop<'_>> = Vec::new();
+        for hops in series.values().filter(|hops| lasts(hops)) {
+            let mut alike: BTreeMap<String, Vec<&Hop<'_>>> = BTreeMap::new();
+            for hop in hops {
+                alike.entry(hop.gist()).or_default().push(hop);
+            }
+            alike.retain(|_, hops| lasts(hops));
+
+            turn.extend(alike.values().filter_map(|hops| hops.last()));
+            turn.extend(hops.last().filter(|_| alike.is_empty()));
+        }
         turn.compact_sort_by_key(|hop| Reverse((hop.time, hop.event.id)));
 
-        // The heartbeats of many links must not crowd out a rarer type.
-        let mut names = BTreeSet::new();
-        let (first_of_type, others): (Vec<_>, Vec<_>) = turn.iter().partition(|hop| names.insert(&hop.name));
-        let shown: Vec<&Hop<'_>> = first_of_type.into_iter().chain(others).take(MAX_MESSAGES).collect();
+        // The heartbeats of many links must not crowd out a rarer message, or one that its receiver ignores.
+        let mut copies: BTreeMap<String, usize> = BTreeMap::new();
+        for hop in &turn {
+            *copies.entry(hop.gist()).or_default() += 1;
+        }
+        let links: BTreeSet<[&str; 2]> = turn.iter().map(|hop| [&*hop.src, &*hop.dest]).collect();
+
+        let mut known = BTreeSet::new();
+        let rank = |hop: &&'h Hop<'h>| {
+            let is_answered = links.contains(&[&*hop.dest, &*hop.src]);
+            ((!known.insert(hop.gist()), is_answered, copies[&hop.gist()]), *hop)
+        };
+        let mut ranked: Vec<_> = turn.iter().map(rank).collect();
+        ranked.compact_sort_by_key(|(rank, _)| *rank);
+
+        let mut shown: Vec<&Hop<'_>> = ranked.into_iter().map(|(_, hop)| hop).take(MAX_MESSAGES).collect();
+        shown.compact_sort_by_key(|hop| Reverse((hop.time, hop.event.id)));
 
         let heading = match turn.len() - shown.len() {
             0 => "one turn of a loop that never ends".to_owned(),
@@ -206,6 +231,12 @@ impl Run {
 }
 
 impl Hop<'_> {
+    /// Returns what it says and what became of it, without the numbers, which may change in each turn of a loop.
+    fn gist(&self) -> String {
+        let fields = fields(&self.event.line).unwrap_or_default().replace(|it: char| it.is_ascii_digit(), "");
+        format!("{} {fields} {:?}", self.name, self.event.kind)
+    }
+
     /// `n0 → n1: vote {"term":3}`, as in a trace.
     fn describe(&self) -> String {
         let Self { name, src, dest, event, .. } = self;

@@ -5,6 +5,7 @@
 
 mod ending;
 mod entry;
+mod late_messages;
 mod statuses;
 mod steps;
 mod trace;
@@ -17,7 +18,7 @@ pub use self::entry::StoryTarget;
 pub(crate) use self::{entry::Entry, trace::ToldTraceStep};
 use self::{
     statuses::Statuses,
-    steps::{StepKind, Steps, ToldStep},
+    steps::{Detail, StepKind, Steps, ToldStep},
 };
 use super::{
     ProblemKind, Reason, Run, WarningKind,
@@ -110,7 +111,7 @@ impl Run {
 
         // A message comes before the status that it has changed.
         let mut entries = self.ending(telling, steps.length()).map_or_default(|it| it.messages);
-        entries.extend(steps.entries(&statuses, false));
+        entries.extend(steps.entries(&statuses, Detail::Full));
         entries.compact_sort_by_key(|entry| entry.time);
         entries
     }
@@ -126,7 +127,7 @@ impl Run {
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
     #[doc(hidden)]
     pub fn has_story(&self) -> bool {
-        self.verdict() == Verdict::Invalid || self.excused_problem.is_some()
+        self.verdict() == Verdict::Invalid || self.excused_problem.is_some() || self.has_failing_check()
     }
 
     /// Returns the lines that name the errors within nodes, and what was not simulated.
@@ -294,6 +295,7 @@ impl Run {
     fn fault_steps(&self, until: u64, max: usize, statuses: &Statuses<'_>) -> (Vec<ToldStep>, usize) {
         let mut faults = self.faults.told(&self.history, &self.schedule.nodes, self.time_of_failure());
         faults.retain(|fault| fault.time <= until);
+        self.tell_arrivals(&mut faults, self.time_of_failure());
         faults.compact_sort_by_key(|fault| !matches!(fault.subject, FaultSubject::Message(_)));
 
         let further = faults.len().saturating_sub(max);

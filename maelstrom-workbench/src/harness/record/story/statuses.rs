@@ -11,6 +11,8 @@ use crate::{
 };
 
 const MAX_CHARS: usize = 80;
+/// A story has its times in milliseconds.
+const NANOS_PER_MILLI: u64 = 1_000_000;
 
 /// The changes up to the failure, in the order of time.
 pub(super) struct Statuses<'r>(Vec<Change<'r>>);
@@ -27,6 +29,8 @@ struct Change<'r> {
 pub(super) struct Narrator<'s> {
     untold: &'s [Change<'s>],
     known: BTreeMap<&'s str, &'s str>,
+    /// Whether the changes between two steps share a line.
+    is_joined: bool,
 }
 
 impl<'r> Statuses<'r> {
@@ -49,25 +53,25 @@ impl<'r> Statuses<'r> {
         grouped(last.map(|change| (change.node, shortened(change.status))).collect())
     }
 
-    pub(super) fn narrator(&self) -> Narrator<'_> {
+    pub(super) fn narrator(&self, is_joined: bool) -> Narrator<'_> {
         let (initial, later) = self.0.split_at(self.0.partition_point(|change| change.time == 0));
         let known: BTreeMap<&str, &str> = initial.iter().map(|change| (change.node, change.status)).collect();
 
         // How nodes begin is only worth a line if they differ in it.
         if known.values().all(|status| Some(status) == known.values().next()) {
-            Narrator { untold: later, known }
+            Narrator { untold: later, known, is_joined }
         } else {
-            Narrator { untold: &self.0, known: BTreeMap::new() }
+            Narrator { untold: &self.0, known: BTreeMap::new(), is_joined }
         }
     }
 }
 
 impl Narrator<'_> {
-    /// Describes the changes before a time that were not told yet, with the time and the node of the last one.
+    /// Describes the changes before a time that were not told yet.
     ///
     /// Each node has its last status. The first word of a status is the node's role, so the last status of an earlier role is there too,
     /// unless the narrator `is_catching_up` with steps that were left out.
-    pub(super) fn tell(&mut self, before: u64, is_catching_up: bool) -> Option<Entry> {
+    pub(super) fn tell(&mut self, before: u64, is_catching_up: bool) -> Vec<Entry> {
         let (due, later) = self.untold.split_at(self.untold.partition_point(|change| change.time < before));
         self.untold = later;
 
@@ -82,20 +86,40 @@ impl Narrator<'_> {
             let known = self.known.insert(node, last.status);
 
             let earlier = changes.iter().rfind(|change| role(change.status) != role(last.status));
-            let text = match earlier.filter(|earlier| !is_catching_up && Some(earlier.status) != known) {
-                Some(earlier) => format!("{} → {}", shortened(earlier.status), shortened(last.status)),
-                None if known == Some(last.status) => continue,
-                None => shortened(last.status),
-            };
-            news.push((last.time, node, text));
+            match earlier.filter(|earlier| !is_catching_up && Some(earlier.status) != known) {
+                Some(earlier) => news.extend([*earlier, last]),
+                None if known == Some(last.status) => {}
+                None => news.push(last),
+            }
         }
+        news.compact_sort_by_key(|change| change.time);
 
-        news.compact_sort_by_key(|(time, ..)| *time);
-        let (time, node, _) = *news.last()?;
-        let text = grouped(news.into_iter().map(|(_, node, text)| (node, text)).collect())?;
-
-        Some(Entry { time, text, target: StoryTarget::Node(node.to_owned()), is_status: true })
+        let is_one_line = self.is_joined || is_catching_up;
+        news.chunk_by(|one, other| is_one_line || one.millis() == other.millis()).filter_map(entry).collect()
     }
+}
+
+impl Change<'_> {
+    fn millis(&self) -> u64 {
+        (self.time + NANOS_PER_MILLI / 2) / NANOS_PER_MILLI
+    }
+}
+
+/// Returns one entry for changes that are in the order of time. It has the time of the last, and says so if others were earlier.
+fn entry(changes: &[Change<'_>]) -> Option<Entry> {
+    let (first, last) = (changes.first()?, changes.last()?);
+
+    let mut statuses: Vec<(&str, String)> = Vec::new();
+    for Change { node, status, .. } in changes {
+        match statuses.iter_mut().find(|(known, _)| known == node) {
+            Some((_, text)) => text.extend([" → ", &shortened(status)]),
+            None => statuses.push((node, shortened(status))),
+        }
+    }
+
+    let when = if first.millis() == last.millis() { "" } else { "by now " };
+    let text = format!("{when}{}", grouped(statuses)?);
+    Some(Entry { time: last.time, text, target: StoryTarget::Node(last.node.to_owned()), is_status: true })
 }
 
 fn role(status: &str) -> &str {

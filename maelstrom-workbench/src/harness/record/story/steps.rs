@@ -1,5 +1,7 @@
 //! The steps of a story as lines. If they are too many, the story tells its end, and prefers what had an effect.
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{
     entry::{self, Entry, StoryTarget},
     statuses::Statuses,
@@ -43,6 +45,15 @@ pub(super) struct Steps {
     pub(super) further_faults: usize,
 }
 
+/// How many lines the steps may take.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    /// Each change of a status has its own time.
+    Full,
+    /// The changes between two steps share a line, and so do the faults of one moment.
+    Joined,
+}
+
 impl StepKind {
     fn is_fault(self) -> bool {
         matches!(self, Self::MessageFault | Self::Fault)
@@ -55,9 +66,9 @@ impl Steps {
         self.told.len() + self.further_operations + self.further_faults
     }
 
-    /// Returns a line for each step, and one between two steps if statuses have changed. If some are left out, the first line counts them.
+    /// Returns a line for each step, and for the changes of statuses between them. If some are left out, the first line counts them.
     pub(super) fn into_lines(mut self, statuses: &Statuses<'_>, max_lines: usize) -> Vec<String> {
-        let whole = self.lines(statuses, false);
+        let whole = self.lines(statuses, Detail::Full);
         if whole.len() <= max_lines && self.count(|kind| kind == StepKind::MessageFault) <= MAX_MESSAGE_FAULTS
         {
             return whole;
@@ -67,7 +78,7 @@ impl Steps {
             self.leave_out_first(|kind| kind == StepKind::MessageFault);
         }
         loop {
-            let lines = self.lines(statuses, true);
+            let lines = self.lines(statuses, Detail::Joined);
             if lines.len() <= max_lines || !self.leave_out_one() {
                 return lines;
             }
@@ -104,15 +115,15 @@ impl Steps {
         self.told.iter().filter(|step| is_counted(step.kind)).count()
     }
 
-    fn lines(&self, statuses: &Statuses<'_>, joins_faults: bool) -> Vec<String> {
-        let entries = self.entries(statuses, joins_faults);
+    fn lines(&self, statuses: &Statuses<'_>, detail: Detail) -> Vec<String> {
+        let entries = self.entries(statuses, detail);
         self.omission().into_iter().chain(entry::lines(&entries)).collect()
     }
 
-    /// With `joins_faults`, the faults of one moment share an entry.
-    pub(super) fn entries(&self, statuses: &Statuses<'_>, joins_faults: bool) -> Vec<Entry> {
+    pub(super) fn entries(&self, statuses: &Statuses<'_>, detail: Detail) -> Vec<Entry> {
+        let is_joined = detail == Detail::Joined;
         let has_omission = self.length() > self.told.len();
-        let mut narrator = statuses.narrator();
+        let mut narrator = statuses.narrator(is_joined);
         let mut entries: Vec<Entry> = Vec::new();
         let mut previous: Option<&ToldStep> = None;
 
@@ -124,10 +135,10 @@ impl Steps {
             if !is_same_event {
                 // The statuses with which nodes begin come before a step at the very beginning.
                 let changes = narrator.tell(step.time.max(1), previous.is_none() && has_omission);
-                entries.extend(changes.map(|entry| Entry { time: entry.time.max(since), ..entry }));
+                entries.extend(changes);
             }
             match entries.last_mut() {
-                Some(last) if joins_faults && is_same_event && follows_fault && step.kind.is_fault() => {
+                Some(last) if is_joined && is_same_event && follows_fault && step.kind.is_fault() => {
                     last.text.extend(["; ", &step.text]);
                 }
                 _ => entries.push(Entry::new(step.time, step.text.clone(), step.target.clone())),
@@ -135,9 +146,10 @@ impl Steps {
             previous = Some(step);
         }
 
-        let since = previous.map_or(0, |previous| previous.time);
-        let changes = narrator.tell(u64::MAX, false);
-        entries.extend(changes.map(|entry| Entry { time: entry.time.max(since), ..entry }));
+        entries.extend(narrator.tell(u64::MAX, false));
+
+        // A change within one event was told after it.
+        entries.compact_sort_by_key(|entry| entry.time);
         entries
     }
 

@@ -556,7 +556,13 @@ impl TraceRecording {
         sent: JournaledMessage,
         cause: Option<Cause>,
     ) {
-        let fields = context.messages.get(sent.message).line.trim_start_matches('{');
+        let message = context.messages.get(sent.message);
+        let has_client = message.src.is_client() || message.dest.is_client();
+        let traffic = if has_client { &mut self.run.clients } else { &mut self.run.servers };
+        traffic.sent += u64::from(kind == EventKind::Send);
+        traffic.received += u64::from(kind == EventKind::Receive);
+
+        let fields = message.line.trim_start_matches('{');
         let line = line_with_id(&mut self.line_buffer, sent.journal_id, &[fields]);
         self.recorder().message(kind, sent.journal_id, cause.map(Trigger::from), &line);
     }

@@ -14,6 +14,7 @@ use crate::harness::{checker::format::count, record::ToldTraceStep};
 
 /// The number of the last calls of a setup that are listed.
 const MAX_TOLD_CALLS: usize = 8;
+const RECOVERY_BEGINS: &str = "the recovery begins: no more faults, and messages arrive at once";
 
 /// It grows along with the recording of a trace.
 pub(super) struct Commentary {
@@ -21,7 +22,7 @@ pub(super) struct Commentary {
     pub(super) start: Vec<String>,
     /// The handlers of timers, the replies and the new statuses in each step.
     pub(super) effects: Vec<Vec<String>>,
-    /// The steps that matter in a recovery that has failed.
+    /// The beginning of a recovery that has failed, and the steps that matter in it.
     pub(super) recovery: Vec<String>,
     /// All that with the steps and their times, for the story on the page.
     pub(super) told: Vec<ToldTraceStep>,
@@ -83,6 +84,10 @@ impl Commentary {
         let times = recording.add_recovery(&space.setup, &space.messages, &steps);
         recording.add_violation(violation);
 
+        if let Some(time) = recording.recovery_start() {
+            self.told.push(ToldTraceStep { time, node: None, text: RECOVERY_BEGINS.to_owned() });
+            self.recovery.push(RECOVERY_BEGINS.to_owned());
+        }
         for (position, line) in log.explain(violation, &space.messages) {
             self.tell(space, times[position], steps[position].action, line.clone());
             self.recovery.push(line);

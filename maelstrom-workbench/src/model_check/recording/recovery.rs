@@ -1,7 +1,7 @@
 //! The steps of a recovery in a recorded run.
 //!
-//! Each comes at its time in the recovery, or a millisecond after the step before it if that is later. The history has the operations
-//! of all steps. The journal and the states lack the middle of a long recovery.
+//! The recovery begins a millisecond after the last step of the trace. Each of its steps comes at its time in the recovery, or a millisecond
+//! after the step before it if that is later. The history has the operations of all steps. The journal and the states lack the middle of a long recovery.
 
 use std::{collections::BTreeSet, ops::Range, rc::Rc, time::Duration};
 
@@ -50,8 +50,12 @@ impl TraceRecording {
         messages: &Messages,
         steps: &[&RecoveryStep],
     ) -> Vec<Duration> {
+        if steps.is_empty() {
+            return Vec::new();
+        }
+
         let context = Context { setup, messages };
-        let start = self.run.duration;
+        let start = self.begin_recovery();
         let omitted = RecoveryStep::omitted(steps.len());
         let mut earlier_events = 0;
         let mut times = Vec::new();
@@ -73,6 +77,17 @@ impl TraceRecording {
             }
         }
         times
+    }
+
+    /// Returns when the recovery began, if there was one.
+    pub(crate) fn recovery_start(&self) -> Option<Duration> {
+        self.run.recovery_start
+    }
+
+    /// The beginning has a time of its own, so that no step seems to be on the wrong side of it.
+    fn begin_recovery(&mut self) -> Duration {
+        self.run.duration += STEP_TIME;
+        *self.run.recovery_start.insert(self.run.duration)
     }
 
     fn add_recovery_step(&mut self, context: Context<'_>, step: &RecoveryStep, start: Duration) {

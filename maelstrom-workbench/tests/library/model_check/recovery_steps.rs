@@ -122,6 +122,7 @@ fn a_loop_with_rising_values_is_told_once() {
         1. c0 → n0: count
         ↳ n0 → c0: count_ok
         ↳ [n0: sends]
+        ↳ the recovery begins: no more faults, and messages arrive at once
         ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":1} [n1: has a copy]
         ↳ 0.200 s into the recovery, n0 handles the timer `flush`
@@ -136,6 +137,7 @@ fn a_loop_without_an_effect_is_told_once_if_a_liveness_property_fails() {
         1. c0 → n0: repeat
         ↳ n0 → c0: repeat_ok
         ↳ [n0: sends]
+        ↳ the recovery begins: no more faults, and messages arrive at once
         ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":0}
         ↳ (the last 2 steps are one turn of a loop, which repeats 99 more times, until 10.000 s)"#]]
@@ -150,6 +152,7 @@ fn the_turn_in_which_an_invariant_breaks_follows_the_loop() {
         1. c0 → n0: count
         ↳ n0 → c0: count_ok
         ↳ [n0: sends]
+        ↳ the recovery begins: no more faults, and messages arrive at once
         ↳ 0.100 s into the recovery, n0 handles the timer `flush`
         ↳ 0.100 s into the recovery, n0 → n1: overwrite {"value":1} [n1: has a copy]
         ↳ 0.200 s into the recovery, n0 handles the timer `flush`

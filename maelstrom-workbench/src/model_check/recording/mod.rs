@@ -3,6 +3,7 @@
 //! A trace has no times and no processes. This gives each step a millisecond and each operation a process,
 //! and leaves the entries to the [`Recorder`].
 
+mod faults;
 mod recovery;
 mod verdict;
 
@@ -200,6 +201,7 @@ impl TraceRecording {
         std::mem::take(&mut self.keyed).close(self.recorder());
 
         let mut run = self.run;
+        run.statuses.compact_sort_by_key(|change| change.time);
         run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
         run.duration += STEP_TIME;
         run.log_statuses();
@@ -239,6 +241,7 @@ impl TraceRecording {
             self.run.timer_handlers.insert((time, node), shown.fired.handlers().to_vec());
         }
 
+        let time = self.time_of_status(node);
         if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
             let node = self.run.schedule.nodes[node].as_str().into();
             self.run.statuses.push(StatusChange { time, node, status: status.to_owned() });

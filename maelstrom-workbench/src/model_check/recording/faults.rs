@@ -1,0 +1,25 @@
+//! What a recording has to know of its faults: which still last, and which node one has just hit.
+
+use std::time::Duration;
+
+use super::TraceRecording;
+use crate::{
+    base::history::nanos::nanos,
+    harness::nemesis::Fault,
+};
+
+impl TraceRecording {
+    /// Returns the time from which a node has the status that it shows now.
+    ///
+    /// A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.
+    pub(super) fn time_of_status(&self, node: usize) -> Duration {
+        let (faults, name) = (&self.run.faults, &self.run.schedule.nodes[node]);
+        let now = nanos(self.now().saturating_sub(self.run.history_start));
+
+        let mut steps = faults.lasting.iter().rev().take_while(|(time, _)| *time == now);
+        let is_killed = steps.any(|(_, step)| matches!(step, Fault::Kill { nodes } if nodes.contains(&node)));
+        let is_changed = faults.changes.last().is_some_and(|it| it.time == now && it.node == *name);
+
+        self.now() + Duration::from_nanos((is_killed || is_changed).into())
+    }
+}

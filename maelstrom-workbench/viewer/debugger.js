@@ -132,11 +132,10 @@ export function showControls() {
     ...(problem ? [make("p", { className: "lost" }, ...prose(problem))] : []),
     ...(about ? about.split("\n").map((line) => make("p", { className: "about" }, ...prose(line))) : []),
     ...(after ? [make("p", {}, make("a", { id: "next", href: after }, "next →"))] : []),
-    make("h2", {}, "A client begins"),
-    operationForm(at, requests),
-    make("h2", {}, "What happens next?"),
+    ...(requests.length ? [make("h2", {}, "A client begins"), operationForm(at, requests)] : []),
+    ...(next.length ? [make("h2", {}, "What happens next?")] : []),
     make("div", { id: "next-steps" }, ...nextSteps(next)),
-    make("p", { className: "actions" }, ...further.map(anchor)),
+    make("p", { id: "further-steps", className: "actions" }, ...further.map(anchor)),
     ...earlierSteps(earlier),
     make("h2", {}, "Steps so far (click one to go back)"),
     make("ol", { start: first_step }, ...path.map((step) => make("li", {}, stepAnchor(step)))),
@@ -144,5 +143,6 @@ export function showControls() {
     make("details", {}, make("summary", {}, "As a Rust test"), make("pre", {}, test)),
   ];
   by("by-hand").append(...parts);
-  (document.getElementById("next") ?? by("next-steps").querySelector("a"))?.focus();
+  const firstStep = by("next-steps").querySelector("a") ?? by("further-steps").querySelector("a");
+  (document.getElementById("next") ?? firstStep)?.focus();
 }

@@ -1,8 +1,9 @@
 //! The step debugger: a person chooses each step of a cluster in the browser, goes back, and tries another.
 //!
 //! It takes transitions of the model checker's state space, and keeps them in a [`tree`]. [`session`] has
-//! what a person can do, [`page`] shows one point, and [`server`] loads and serves it all.
+//! what a person can do, [`cuts`] which links are cut, [`page`] shows one point, and [`server`] loads and serves it all.
 
+mod cuts;
 mod earlier_steps;
 mod opening;
 mod page;

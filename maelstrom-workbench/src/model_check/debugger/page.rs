@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use maelstrom_check::__private::{client_names, name_client};
+
 use super::{ByHand, earlier_steps::earlier_steps, query::Place, tree::PointId};
 use crate::{
     base::{
@@ -9,7 +11,11 @@ use crate::{
         keyed::keyed_type,
         layout::{NodeChange, Roster},
     },
-    harness::unreadable::version_name,
+    harness::{
+        checker::{Verdict, format::count},
+        record::Run,
+        unreadable::version_name,
+    },
     model_check::{
         Action, Choice, NodeIndex,
         trace::{Label, Outcome, TraceEvent, TraceStep, reproduce},
@@ -30,12 +36,31 @@ const MAX_LISTED: usize = 100;
 impl ByHand {
     /// Returns the page as HTML. `file` is where its branch is saved, and `problem` why the last command
     /// failed.
-    pub(super) fn page(&mut self, place: &Place, file: &Path, problem: Option<String>) -> String {
-        let run = self.run(place.at);
-        let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
-        let menu = self.menu(place);
+    pub(super) fn page(&mut self, mut place: Place, file: &Path, mut problem: Option<String>) -> String {
+        let mut run = self.run(place.at, place.healed);
 
-        ReportPage::of(&run, data).with_controls(self.controls(place, file, problem), menu).html()
+        // A run that has failed is over.
+        let can_recover = run.verdict() != Verdict::Invalid;
+        place.is_recovered &= can_recover;
+        if place.is_recovered {
+            let reason;
+            (run, reason) = self.recovered_run(&place);
+            problem = problem.or(reason.map(|reason| format!("the recovery was given up: {reason}")));
+        }
+
+        let mut controls = self.controls(&place, file, problem);
+        let mut menu = self.menu(&place);
+        if place.is_recovered {
+            self.add_recovery(&mut controls, &mut menu, &place);
+        } else {
+            let choices = self.choices(place.at);
+            self.add_choices(&mut menu, &place, &choices);
+            controls.further = self.shortcuts(&place, &choices, can_recover);
+        }
+
+        let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
+        tell_lanes_apart(&mut run);
+        ReportPage::of(&run, data).with_controls(controls, menu).html()
     }
 
     fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {
@@ -52,8 +77,6 @@ impl ByHand {
         Controls {
             at: place.address(),
             text: stop.map(|stop| (stop.text.clone(), next_stop)),
-
-            further: self.shortcuts(place),
             first_step: unlisted + 1,
 
             requests: self.space.clients.example_requests(&self.space.messages),
@@ -63,12 +86,11 @@ impl ByHand {
         }
     }
 
-    fn menu(&mut self, place: &Place) -> Menu {
-        let choices = self.choices(place.at);
+    fn menu(&self, place: &Place) -> Menu {
         let path = self.tree.path(place.at);
         let listed = &path[path.len().saturating_sub(MAX_LISTED)..];
 
-        let mut menu = Menu {
+        Menu {
             next: Vec::new(),
             path: listed
                 .iter()
@@ -77,9 +99,25 @@ impl ByHand {
             others: self.other_branches(place).collect(),
             earlier: self.space.setup.prefix.as_ref().map_or_default(|prefix| earlier_steps(&prefix.run)),
             failure: self.failure.clone(),
-        };
-        self.add_choices(&mut menu, place, &choices);
-        menu
+        }
+    }
+
+    /// Shows the recovery as the last step, after which one can only go back.
+    fn add_recovery(&self, controls: &mut Controls, menu: &mut Menu, place: &Place) {
+        let name = self.recovery_name();
+        let text = format!("The run has ended with {name}: no more faults, and messages arrived at once.");
+
+        controls.text = Some((text, None));
+        controls.requests.clear();
+        controls.further = vec![("go back to before the recovery".to_owned(), place.address_of(place.at))];
+
+        menu.path.push(Anchor::new(name, name, place.address()));
+        // The verdict is final now.
+        menu.failure = None;
+    }
+
+    fn recovery_name(&self) -> &'static str {
+        if self.space.has_final_phase() { "the recovery and the final reads" } else { "the recovery" }
     }
 
     fn add_choices(&self, menu: &mut Menu, place: &Place, choices: &[Choice]) {
@@ -89,6 +127,10 @@ impl ByHand {
         let of_message = |message| self.message_entry(self.space.messages.get(message).label());
 
         for (position, &Choice { action, outcome }) in choices.iter().enumerate() {
+            if self.is_blocked(place, action) || self.repeats_request(action, &choices[..position]) {
+                continue;
+            }
+
             let mut add = |subject, label: &str, title: &str| {
                 menu.add(subject, Anchor::new(label, title, place.address_to_choose(position)));
             };
@@ -124,14 +166,29 @@ impl ByHand {
             };
             menu.add(of_node(node), Anchor::new(label, title, place.address_to_toggle(node)));
         }
+
+        if let Some(partition) = self.partition.label().filter(|_| place.healed.is_none()) {
+            menu.add(MenuEntry::named(&partition), Anchor::new("heal", "heal", place.address_to_heal()));
+        }
+    }
+
+    /// Whether an earlier choice lets another idle client send the same request. Only a session makes a difference between them.
+    fn repeats_request(&self, action: Action, earlier: &[Choice]) -> bool {
+        let content = |action| {
+            let Action::Request(request) = action else { return None };
+            let Label { dest, kind, fields, .. } = self.space.messages.get(request).label();
+            Some((dest, kind, fields))
+        };
+
+        let own = content(action).filter(|_| !self.space.setup.has_sessions());
+        own.is_some() && earlier.iter().any(|choice| content(choice.action) == own)
     }
 
     fn message_entry(&self, label: &Label) -> MenuEntry {
         let brief = self.brief(label);
-        let route = Route {
-            id: format!("{} → {}", label.src, label.dest),
-            label: format!("{} → {}", brief.src, brief.dest),
-        };
+        let Label { src, dest, .. } = if self.space.setup.has_sessions() { label } else { &brief };
+        let link = format!("{src} → {dest}");
+        let route = Route { id: link.clone(), label: link };
 
         MenuEntry {
             subject: label.to_string(),
@@ -176,15 +233,29 @@ impl ByHand {
         self.space.setup.nodes().iter().enumerate().map(with_version).collect()
     }
 
-    fn shortcuts(&self, place: &Place) -> Vec<(String, String)> {
+    /// Returns the links that make several steps, or go back. Each leads to another page.
+    fn shortcuts(&self, place: &Place, choices: &[Choice], can_recover: bool) -> Vec<(String, String)> {
         // The seed changes as the tree grows, so that a second try takes other steps.
         let at_random = |steps| place.address_to_continue(self.tree.len(), steps);
+        let mut links = Vec::new();
 
-        vec![
-            (format!("continue at random for {FEW_RANDOM_STEPS} steps"), at_random(FEW_RANDOM_STEPS)),
-            ("continue at random until something is wrong".to_owned(), at_random(MAX_RANDOM_STEPS)),
-            ("go back to the start".to_owned(), place.address_of(PointId::ROOT)),
-        ]
+        if self.can_continue_at_random(place, choices) {
+            links.push((
+                format!("continue at random for {FEW_RANDOM_STEPS} steps"),
+                at_random(FEW_RANDOM_STEPS),
+            ));
+            links.push((
+                "continue at random until something is wrong".to_owned(),
+                at_random(MAX_RANDOM_STEPS),
+            ));
+        }
+        if can_recover {
+            links.push((format!("run {}", self.recovery_name()), place.address_to_recover()));
+        }
+        if place.at != PointId::ROOT {
+            links.push(("go back to the start".to_owned(), place.address_of(PointId::ROOT)));
+        }
+        links
     }
 
     fn other_branches(&self, place: &Place) -> impl Iterator<Item = Anchor> {
@@ -193,8 +264,22 @@ impl ByHand {
         leaves.take(MAX_LISTED).filter_map(|&leaf| {
             let point = &self.tree[leaf];
             let last = &point.edge.as_ref()?.transition.step;
-            Some(self.step_anchor(&format!("{} steps, up to ", point.depth), last, place.address_of(leaf)))
+            let opening = format!("{}, up to ", count(point.depth, "step"));
+            Some(self.step_anchor(&opening, last, place.address_of(leaf)))
         })
+    }
+}
+
+/// A client has a process, and so a lane, for each node that it has called. This adds the node to the names that would be equal.
+fn tell_lanes_apart(run: &mut Run) {
+    let names = client_names(&run.history).clone();
+
+    for (&process, name) in &names {
+        if names.values().filter(|other| *other == name).count() > 1
+            && let Some(node) = run.schedule.node_of(process)
+        {
+            name_client(&mut run.history, process, &format!("{name} at {}", run.schedule.nodes[node]));
+        }
     }
 }
 

@@ -22,6 +22,10 @@ pub(super) struct Place {
     pub(super) at: PointId,
     /// The nodes whose messages are lost after each step.
     pub(super) isolated: BTreeSet<NodeIndex>,
+    /// The point at which the partition of the timed run has healed.
+    pub(super) healed: Option<PointId>,
+    /// Whether a recovery follows the point. It is no point itself, since no step can follow it.
+    pub(super) is_recovered: bool,
 }
 
 pub(super) enum Command {
@@ -29,6 +33,8 @@ pub(super) enum Command {
     Choose(usize),
     /// Only apply a change of the isolated nodes.
     Reconnect,
+    /// End the run with a recovery.
+    Recover,
     ContinueAtRandom {
         seed: u64,
         steps: usize,
@@ -51,20 +57,28 @@ impl Query {
         let isolated: String = parameters.get("cut").unwrap_or_default();
         let isolated = isolated.split('.').filter_map(|node| node.parse::<u16>().ok());
         let isolated = isolated.map(|node| NodeIndex::new(node.into())).collect();
+        let healed = parameters.get("healed").and_then(|number| tree.find(number));
+        let is_recovered = parameters.0.contains_key("recovered");
 
-        Self { place: Place { at, isolated }, command: parameters.command() }
+        Self { place: Place { at, isolated, healed, is_recovered }, command: parameters.command() }
     }
 }
 
 impl Place {
-    pub(super) fn address(&self) -> String {
-        self.address_of(self.at)
+    pub(super) fn new(at: PointId) -> Self {
+        Self { at, isolated: BTreeSet::new(), healed: None, is_recovered: false }
     }
 
-    /// Returns the address of another point, with the same nodes isolated.
+    pub(super) fn address(&self) -> String {
+        let recovered = if self.is_recovered { "&recovered=1" } else { "" };
+        format!("{}{recovered}", self.address_of(self.at))
+    }
+
+    /// Returns the address of another point, with the same links cut.
     pub(super) fn address_of(&self, at: PointId) -> String {
         let isolated: Vec<String> = self.isolated.iter().map(|node| node.index().to_string()).collect();
-        format!("?at={at}&cut={}", isolated.join("."))
+        let healed = self.healed.map_or_default(|point| format!("&healed={point}"));
+        format!("?at={at}&cut={}{healed}", isolated.join("."))
     }
 
     pub(super) fn address_to_choose(&self, position: usize) -> String {
@@ -73,8 +87,16 @@ impl Place {
 
     /// Returns the address that isolates a node, or connects it again.
     pub(super) fn address_to_toggle(&self, node: NodeIndex) -> String {
-        let toggled = Self { at: self.at, isolated: &self.isolated ^ &BTreeSet::from([node]) };
+        let toggled = Self { isolated: &self.isolated ^ &BTreeSet::from([node]), ..*self };
         format!("{}&connect=1", toggled.address())
+    }
+
+    pub(super) fn address_to_heal(&self) -> String {
+        Self { healed: Some(self.at), ..self.clone() }.address()
+    }
+
+    pub(super) fn address_to_recover(&self) -> String {
+        format!("{}&recover=1", self.address())
     }
 
     pub(super) fn address_to_continue(&self, seed: usize, steps: usize) -> String {
@@ -100,6 +122,8 @@ impl<'q> Parameters<'q> {
             Some(Command::Choose(position))
         } else if self.0.contains_key("connect") {
             Some(Command::Reconnect)
+        } else if self.0.contains_key("recover") {
+            Some(Command::Recover)
         } else if let Some(seed) = self.get("seed") {
             Some(Command::ContinueAtRandom { seed, steps: self.get("steps")? })
         } else {

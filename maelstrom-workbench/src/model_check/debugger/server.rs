@@ -132,8 +132,7 @@ impl ByHand {
 
         // Other pages and other users of this machine do not know it.
         let token = format!("/{:016x}/", SysRng.try_next_u64()?);
-        let place = Place { at, isolated: self.isolated_by_prefix() };
-        announce(&format!("http://{}{token}{}", listener.local_addr()?, place.address()));
+        announce(&format!("http://{}{token}{}", listener.local_addr()?, Place::new(at).address()));
 
         let server = Server { listener, max_connections: 16, timeout: Duration::from_secs(30) };
         let (sender, questions) = mpsc::channel();
@@ -147,12 +146,14 @@ impl ByHand {
     }
 
     fn answer(&mut self, steps: &Path, query: &str) -> Response {
-        let Query { place, command } = Query::parse(query, &self.tree);
+        let Query { mut place, command } = Query::parse(query, &self.tree);
+        place.healed = self.healing_point(&place);
 
-        let mut problem = match command.map(|command| self.execute(place.at, command)) {
+        let is_recovered = matches!(command, Some(Command::Recover));
+        let mut problem = match command.map(|command| self.execute(&place, command)) {
             Some(Ok(next)) => {
-                let next = self.isolate(next, &place.isolated);
-                return Response::redirect(&place.address_of(next));
+                let at = self.lose_cut_messages(&place, next);
+                return Response::redirect(&Place { at, is_recovered, ..place }.address());
             }
             Some(Err(error)) => Some(error.to_string()),
             None => None,
@@ -162,18 +163,21 @@ impl ByHand {
         if let Err(error) = self.save_if_leaf(place.at, &file) {
             problem = Some(error.to_string());
         }
-        Response::text(HTML, self.page(&place, &file, problem))
+        Response::text(HTML, self.page(place, &file, problem))
     }
 
-    fn execute(&mut self, at: PointId, command: Command) -> Result<PointId, CommandError> {
+    fn execute(&mut self, place: &Place, command: Command) -> Result<PointId, CommandError> {
+        let at = place.at;
+
         match command {
             Command::Choose(position) => {
                 let choice = *self.choices(at).get(position).ok_or(CommandError::NoSuchStep)?;
                 Ok(self.choose(at, choice))
             }
             Command::Reconnect => Ok(at),
+            Command::Recover => Ok(self.restart_down_nodes(at)),
             Command::ContinueAtRandom { seed, steps } => {
-                Ok(self.continue_at_random(at, seed, steps.min(MAX_RANDOM_STEPS)))
+                Ok(self.continue_at_random(place, seed, steps.min(MAX_RANDOM_STEPS)))
             }
             Command::Request { node, body } => {
                 let body = serde_json::from_str(&body).map_err(|_| RequestError::NotAnObject)?;

@@ -1,15 +1,15 @@
 //! What a person can do with a cluster in the step debugger.
 
-use std::{collections::BTreeSet, fmt};
+use std::fmt;
 
-use super::tree::{Edge, PointId, Tree};
+use super::{
+    cuts::Partition,
+    query::Place,
+    tree::{Edge, PointId, Tree},
+};
 use crate::{
     base::random::Streams,
-    harness::{
-        checker::Verdict,
-        nemesis::{Effect, FaultWindows},
-        record::Run,
-    },
+    harness::{checker::Verdict, nemesis::FaultKind, record::Run},
     model_check::{
         Action, Address, Choice, ImpossibleStep, NodeIndex, Setup, StateSpace, TraceRecording,
         trace::{Caption, Trace, Version},
@@ -30,6 +30,7 @@ const RANDOM_STEPS_PER_TIMER: u64 = 8;
 pub struct ByHand {
     pub(super) space: StateSpace,
     pub(super) tree: Tree,
+    pub(super) partition: Partition,
     /// The captions of the first trace that had any.
     pub(super) tour: Vec<TourStop>,
     /// The headline of the failing run that was opened.
@@ -53,15 +54,18 @@ pub(super) struct Followed {
 
 struct Recorded {
     up_to: PointId,
+    /// The earlier point at which it has the end of the partition.
+    healed: Option<PointId>,
     recording: TraceRecording,
 }
 
 impl ByHand {
     pub(crate) fn new(setup: Setup) -> Self {
+        let partition = Partition::of_prefix(&setup);
         let mut space = StateSpace::for_stepping(setup);
         let tree = Tree::new(space.initial_state());
 
-        Self { space, tree, tour: Vec::new(), failure: None, recorded: None }
+        Self { space, tree, partition, tour: Vec::new(), failure: None, recorded: None }
     }
 
     /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
@@ -98,31 +102,20 @@ impl ByHand {
         self.tree.add(at, transition, state)
     }
 
-    /// Loses all messages in flight between these nodes and others.
-    pub(super) fn isolate(&mut self, mut at: PointId, nodes: &BTreeSet<NodeIndex>) -> PointId {
-        let is_isolated = |address| matches!(address, Address::Node(node) if nodes.contains(&node));
-
-        loop {
-            let loss = self.choices(at).into_iter().find(|choice| {
-                let Action::Lose(message) = choice.action else { return false };
-                let message = self.space.messages.get(message);
-                is_isolated(message.src) || is_isolated(message.dest)
-            });
-
-            let Some(loss) = loss else { return at };
-            at = self.choose(at, loss);
-        }
+    /// Whether a message can be delivered or a timer can fire.
+    pub(super) fn can_continue_at_random(&self, place: &Place, choices: &[Choice]) -> bool {
+        self.random_choices(place, choices).iter().any(|choices| !choices.is_empty())
     }
 
-    /// Makes random steps without faults, up to this number or until the run is invalid.
-    pub(super) fn continue_at_random(&mut self, mut at: PointId, seed: u64, steps: usize) -> PointId {
+    /// Makes random steps without further faults, up to this number or until the run is invalid.
+    pub(super) fn continue_at_random(&mut self, place: &Place, seed: u64, steps: usize) -> PointId {
         let mut random = Streams::new(seed).stream("steps");
+        let mut at = place.at;
 
         for _ in 0..steps {
+            at = self.lose_cut_messages(place, at);
             let choices = self.choices(at);
-            let deliveries: Vec<_> =
-                choices.iter().filter(|it| matches!(it.action, Action::Deliver(_))).collect();
-            let timers: Vec<_> = choices.iter().filter(|it| matches!(it.action, Action::Timer(_))).collect();
+            let [deliveries, timers] = self.random_choices(place, &choices);
 
             let candidates = match (deliveries.is_empty(), timers.is_empty()) {
                 (true, true) => break,
@@ -134,6 +127,36 @@ impl ByHand {
             at = self.choose(at, *random.one_of(&candidates));
             if self.is_invalid(at) {
                 break;
+            }
+        }
+        at
+    }
+
+    /// Returns the deliveries and the timers among which a random step is chosen.
+    fn random_choices<'c>(&self, place: &Place, choices: &'c [Choice]) -> [Vec<&'c Choice>; 2] {
+        let open = choices.iter().filter(|it| !self.is_blocked(place, it.action));
+
+        [
+            open.clone().filter(|it| matches!(it.action, Action::Deliver(_))).collect(),
+            open.filter(|it| matches!(it.action, Action::Timer(_))).collect(),
+        ]
+    }
+
+    /// Restarts the nodes that the timed prefix has left down, as its own recovery would have.
+    pub(super) fn restart_down_nodes(&mut self, mut at: PointId) -> PointId {
+        let pasts = self.space.setup.prefix.iter().flat_map(|prefix| prefix.nodes.iter().enumerate());
+        let mut down: Vec<_> =
+            pasts.filter(|(_, past)| past.is_down).map(|(node, _)| NodeIndex::new(node)).collect();
+
+        for edge in self.tree.path(at) {
+            if let Action::Kill(restarted) | Action::Change(_, restarted) = edge.transition.choice.action {
+                down.retain(|node| *node != restarted);
+            }
+        }
+
+        for restart in down.into_iter().map(|node| Choice::from(Action::Kill(node))) {
+            if self.choices(at).contains(&restart) {
+                at = self.choose(at, restart);
             }
         }
         at
@@ -195,24 +218,47 @@ impl ByHand {
         Trace { steps, captions: captions.collect(), ..self.space.empty_trace() }
     }
 
-    /// Returns the steps up to a point as a checked run.
-    pub(super) fn run(&mut self, at: PointId) -> Run {
-        let path = self.tree.path(at);
+    /// Returns the steps up to a point as a checked run, in which the partition has `healed` at a point on the way.
+    pub(super) fn run(&mut self, at: PointId, healed: Option<PointId>) -> Run {
+        let recording = self.record(at, healed);
+        self.space.checked_run(recording, &self.tree[at].state)
+    }
 
-        let reusable =
-            self.recorded.take().filter(|recorded| path.iter().any(|edge| edge.to == recorded.up_to));
-        let Recorded { up_to, mut recording } = reusable.unwrap_or_else(|| Recorded {
-            up_to: PointId::ROOT,
-            recording: self.space.begin_recording(&self.tree[PointId::ROOT].state),
+    /// Returns the run that ends with a recovery from a place, and why that recovery was given up, if it was.
+    pub(super) fn recovered_run(&mut self, place: &Place) -> (Run, Option<String>) {
+        let recording = self.record(place.at, place.healed.or(Some(place.at)));
+        self.space.run_with_recovery(recording, &self.tree[place.at].state)
+    }
+
+    fn record(&mut self, at: PointId, healed: Option<PointId>) -> TraceRecording {
+        let path = self.tree.path(at);
+        let healed_before = |point| healed.filter(|healed| *healed < point);
+
+        let reusable = self.recorded.take().filter(|recorded| {
+            path.iter().any(|edge| edge.to == recorded.up_to)
+                && recorded.healed == healed_before(recorded.up_to)
+        });
+        let Recorded { up_to, mut recording, .. } = reusable.unwrap_or_else(|| {
+            // From here on, a person decides which node makes a step, and what happens to each message.
+            let mut recording = self.space.begin_recording(&self.tree[PointId::ROOT].state);
+            recording.end_faults(|kind| matches!(kind, FaultKind::Pause | FaultKind::Messages(_)));
+
+            Recorded { up_to: PointId::ROOT, healed: None, recording }
         });
 
         for edge in &path[self.tree[up_to].depth..] {
+            if healed == Some(edge.from) {
+                recording.end_faults(Partition::has_kind);
+            }
             recording.add_transition(&self.space.setup, &self.space.messages, &edge.transition);
             recording.trim(SHOWN_EVENTS, SHOWN_STATES);
         }
+        self.recorded = Some(Recorded { up_to: at, healed: healed_before(at), recording: recording.clone() });
 
-        self.recorded = Some(Recorded { up_to: at, recording: recording.clone() });
-        self.space.checked_run(recording, &self.tree[at].state)
+        if healed == Some(at) {
+            recording.end_faults(Partition::has_kind);
+        }
+        recording
     }
 
     /// Goes back from a point to the last one at which the run is not invalid.
@@ -225,26 +271,8 @@ impl ByHand {
         at
     }
 
-    /// Returns the nodes that a partition separated from all others at the end of the timed prefix.
-    pub(super) fn isolated_by_prefix(&self) -> BTreeSet<NodeIndex> {
-        let mut isolated = BTreeSet::new();
-        let Some(prefix) = &self.space.setup.prefix else { return isolated };
-        let names = self.space.setup.nodes();
-
-        for FaultWindows { effect, windows } in prefix.run.fault_windows() {
-            let is_active = windows.iter().any(|(_, end)| end.is_none());
-
-            if is_active && let Effect::Partition(sides) = &effect {
-                let alone = sides.iter().filter(|side| side.len() == 1).flatten();
-                let indices = alone.filter_map(|node| names.iter().position(|name| name == node));
-                isolated.extend(indices.map(NodeIndex::new));
-            }
-        }
-        isolated
-    }
-
     fn is_invalid(&mut self, at: PointId) -> bool {
-        self.run(at).verdict() == Verdict::Invalid
+        self.run(at, None).verdict() == Verdict::Invalid
     }
 }
 

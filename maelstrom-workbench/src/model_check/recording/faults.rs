@@ -5,10 +5,25 @@ use std::time::Duration;
 use super::TraceRecording;
 use crate::{
     base::history::nanos::nanos,
-    harness::nemesis::Fault,
+    harness::nemesis::{Fault, FaultKind},
 };
 
 impl TraceRecording {
+    /// Records the end of those faults of a timed prefix that still last, and whose kind passes.
+    pub(crate) fn end_faults(&mut self, is_ended: impl Fn(FaultKind) -> bool) {
+        let mut lasting = Vec::new();
+
+        for (_, step) in &self.run.faults.lasting {
+            let kind = step.kind();
+            lasting.retain(|other| *other != kind);
+            lasting.extend((step.is_beginning() && is_ended(kind)).then_some(kind));
+        }
+
+        for kind in lasting {
+            self.recorder().faults_ended(kind, None);
+        }
+    }
+
     /// Returns the time from which a node has the status that it shows now.
     ///
     /// A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.

@@ -143,6 +143,45 @@ impl StateSpace {
         run
     }
 
+    /// Adds a whole recovery and the final operations to a recorded trace, and checks it. Unlike a replay, it does so even if
+    /// the trace is decided without them. Also returns why the recovery was given up, if it was.
+    pub(crate) fn run_with_recovery(
+        &mut self,
+        mut recording: TraceRecording,
+        state: &State,
+    ) -> (Run, Option<String>) {
+        // What a replay finds comes first. Its recovery may be shorter.
+        let mut log = RecoveryLog::default();
+        let mut result =
+            FairRun::new(self, state.clone()).with_log(Some(&mut log)).check_end(ReportedBy::ThisTrace);
+        if result.is_ok() {
+            log = RecoveryLog::default();
+            result = FairRun::new(self, state.clone()).with_log(Some(&mut log)).finish_operations();
+        }
+        recording.add_recovery(&self.setup, &self.messages, &log.steps());
+
+        match result {
+            Ok(()) => {}
+            Err(Stop::Violation(violation)) => recording.add_violation(&violation),
+            Err(Stop::Interrupted) => {
+                let limit = self.pruning.reached_limit.take().map(|limit| Doubt::Limit(limit).to_string());
+                let reason = limit.unwrap_or_else(|| "an assumption of the test does not hold".to_owned());
+                return (recording.into_interrupted_run(&self.setup), Some(reason));
+            }
+        }
+
+        if matches!(self.setup.oracle, Oracle::WholeRun) && self.has_final_phase() {
+            (recording.into_interrupted_run(&self.setup), None)
+        } else {
+            (recording.into_checked_run(&self.setup), None)
+        }
+    }
+
+    /// Whether final operations can follow a recovery.
+    pub(crate) fn has_final_phase(&self) -> bool {
+        self.recovery.final_phase.is_some()
+    }
+
     /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.
     pub(super) fn check_in_recovery(&mut self, state: &State) -> Result<(), Violation> {
         if self.recovery.final_phase.is_some() { self.check_participants(state) } else { self.check(state) }

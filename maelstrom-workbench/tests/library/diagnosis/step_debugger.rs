@@ -1,6 +1,7 @@
-//! The run at which the step debugger opens after a failing simulation.
+//! The run at which the step debugger opens after a failure, and what its links do.
 
 use std::{
+    collections::BTreeSet,
     env,
     ffi::OsStr,
     fs,
@@ -12,8 +13,15 @@ use std::{
 };
 
 use maelstrom::Context;
-use maelstrom_workbench::{Simulation, nemesis::Nemesis};
+use maelstrom_workbench::{
+    Bounds, Simulation,
+    journal::EventKind,
+    nemesis::Nemesis,
+    run_report::{ReportData, RunInfo},
+    workload,
+};
 use serde_json::{Value, json};
+use test_support::time::ms;
 
 use crate::reports::report::json_of;
 
@@ -55,6 +63,62 @@ fn election() -> Simulation<Elector> {
         .seeds(0..5)
 }
 
+/// Tells the others of each value once.
+#[derive(Debug, Default, Hash)]
+struct Teller {
+    seen: BTreeSet<u64>,
+}
+
+#[maelstrom::node]
+impl Teller {
+    #[rpc]
+    fn topology(&mut self) {}
+
+    #[rpc]
+    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
+        self.seen.insert(message);
+        ctx.peers(ctx.others()).gossip(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+
+    #[message]
+    fn gossip(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+}
+
+fn tellers() -> Simulation<Teller> {
+    Simulation::<Teller>::new(workload::Broadcast).nodes(3)
+}
+
+/// Forgets its counter when it is killed.
+#[derive(Debug, Default)]
+struct Tickets {
+    issued: u64,
+}
+
+#[maelstrom::node]
+impl Tickets {
+    #[rpc(reply(id))]
+    fn generate(&mut self, ctx: &Context<Self>) -> String {
+        self.issued += 1;
+        format!("{}-{}", ctx.id(), self.issued)
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        format!("issued {}", self.issued)
+    }
+}
+
+fn tickets() -> Simulation<Tickets> {
+    Simulation::<Tickets>::new(workload::UniqueIds)
+}
+
 /// The calling test in a child process, which serves the debugger until this is dropped.
 struct Debugger {
     child: Child,
@@ -91,6 +155,30 @@ impl Debugger {
         serde_json::from_slice(&json_of(&self.get(query))).unwrap()
     }
 
+    /// Returns the page to which a link leads.
+    fn follow(&self, query: &str) -> Value {
+        let response = self.get(query);
+
+        match response.lines().find_map(|line| line.strip_prefix("Location: ")) {
+            Some(query) => self.page(query),
+            None => serde_json::from_slice(&json_of(&response)).unwrap(),
+        }
+    }
+
+    fn click(&self, page: &Value, text: &str) -> Value {
+        self.follow(link(page, text).unwrap_or_else(|| panic!("no `{text}` in {}", page["by_hand"])))
+    }
+
+    /// Lets something happen to the first message or node whose name begins so.
+    fn act(&self, page: &Value, name: &str, label: &str) -> Value {
+        self.follow(action(page, name, label).unwrap_or_else(|| panic!("no `{label}` in {}", page["menu"])))
+    }
+
+    fn request(&self, page: &Value, node: &str, body: &Value) -> Value {
+        let encoded: Vec<String> = body.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect();
+        self.follow(&format!("{}&node={node}&request={}", text(&page["by_hand"]["at"]), encoded.concat()))
+    }
+
     fn first_page(&self) -> Value {
         self.page(&self.address[self.address.find('?').unwrap()..])
     }
@@ -103,13 +191,50 @@ impl Drop for Debugger {
     }
 }
 
+fn is_child() -> bool {
+    env::var_os("MAELSTROM_STEP").is_some()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
+
+fn items(value: &Value) -> impl DoubleEndedIterator<Item = &Value> {
+    value.as_array().unwrap().iter()
+}
+
+fn link<'p>(page: &'p Value, start: &str) -> Option<&'p str> {
+    items(&page["by_hand"]["further"])
+        .find(|link| text(&link[0]).starts_with(start))
+        .map(|link| text(&link[1]))
+}
+
+fn action<'p>(page: &'p Value, name: &str, label: &str) -> Option<&'p str> {
+    let entries = items(&page["menu"]["next"]).filter(|entry| text(&entry["name"]).starts_with(name));
+    let mut actions = entries.flat_map(|entry| items(&entry["actions"]));
+    actions.find(|action| action["label"] == label).map(|action| text(&action["address"]))
+}
+
+/// Returns the steps so far that name something.
+fn steps_with<'p>(page: &'p Value, word: &str) -> Vec<&'p str> {
+    items(&page["menu"]["path"]).map(|step| text(&step["label"])).filter(|step| step.contains(word)).collect()
+}
+
+fn story(page: &Value) -> Vec<&str> {
+    items(&page["story"]).map(|step| text(&step["text"])).collect()
+}
+
+fn end_of_partition(page: &Value) -> Option<i64> {
+    items(&page["faults"]).rfind(|fault| text(&fault["what"]).contains("partition")).unwrap()["end"].as_i64()
+}
+
 fn operations(page: &Value) -> usize {
     page["operations"].as_array().unwrap().len()
 }
 
 #[test]
 fn the_shrunk_run_opens_and_saved_steps_resume_their_own_run() {
-    if env::var_os("MAELSTROM_STEP").is_some() {
+    if is_child() {
         return election().run().assert_valid();
     }
 
@@ -146,4 +271,181 @@ fn the_shrunk_run_opens_and_saved_steps_resume_their_own_run() {
     // Saved steps may continue the original run.
     let page = resume("the run of seed 0 is left after 3000000000 ns, with a client for each caller\n");
     assert!(operations(&page) > 2);
+}
+
+#[test]
+fn the_recovery_shows_the_failure_of_a_model_check() {
+    if is_child() {
+        return tellers().every_order(Bounds::default().operations(2).losses(1)).assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let before = debugger.first_page();
+    let saved = fs::read_to_string(&debugger.steps).unwrap();
+    assert_ne!(before["verdict"], "invalid");
+    assert_eq!(link(&before, "continue at random"), None, "nothing is in flight, and no timer is set");
+
+    let after = debugger.click(&before, "run the recovery and the final reads");
+    assert_eq!((&after["verdict"], &after["headline"]), (&json!("invalid"), &before["menu"]["failure"]));
+    assert_eq!(after["menu"]["next"], json!([]));
+
+    assert_eq!(debugger.click(&after, "go back to before")["operations"], before["operations"]);
+    assert_eq!(fs::read_to_string(&debugger.steps).unwrap(), saved);
+
+    // Without the loss, all is well.
+    let lossless = debugger.click(&debugger.page("?at=1"), "run the recovery");
+    assert_eq!((&lossless["verdict"], &lossless["menu"]["failure"]), (&json!("valid"), &Value::Null));
+}
+
+#[test]
+fn the_recovery_checks_liveness() {
+    if is_child() {
+        let test =
+            tellers().eventually("all agree", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen));
+        return test.every_order(Bounds::default().operations(1).losses(1)).assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let page = debugger.click(&debugger.first_page(), "run the recovery");
+    assert!(
+        page["verdict"] == "invalid" && text(&page["headline"]).contains("all agree"),
+        "{}",
+        page["headline"]
+    );
+}
+
+#[test]
+fn the_recovery_restarts_the_nodes_that_a_timed_run_has_left_down() {
+    if is_child() {
+        return tellers().nemesis(Nemesis::kills()).run().assert_valid();
+    }
+
+    let run = tellers().nemesis(Nemesis::kills()).run().runs()[0].clone();
+    let (killed, _) = run.fault_windows()[0].windows[0];
+    let left = run.history_start.as_nanos() + u128::from(killed) + 1;
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("steps.txt");
+    fs::write(&file, format!("the run of seed 0 is left after {left} ns\n")).unwrap();
+
+    let debugger = Debugger::open(file);
+    let is_any_down = |page: &Value| items(&page["faults"]).any(|fault| fault["end"].is_null());
+    let page = debugger.first_page();
+    assert!(is_any_down(&page), "{}", page["faults"]);
+
+    let page = debugger.click(&page, "run the recovery");
+    assert!(!is_any_down(&page) && !steps_with(&page, "killed").is_empty(), "{}", page["faults"]);
+    assert!(items(&page["operations"]).rev().take(3).all(|read| read["outcome"] == "ok"));
+}
+
+#[test]
+fn a_request_is_offered_once_and_one_step_is_not_plural() {
+    if is_child() {
+        return tellers().every_order(Bounds::default().operations(2).losses(1)).assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let page = debugger.first_page();
+    let rows: Vec<String> = items(&page["menu"]["next"])
+        .map(|entry| format!("{} {} {}", entry["route"]["label"], entry["name"], entry["fields"]))
+        .collect();
+    assert_eq!(rows.iter().collect::<BTreeSet<_>>().len(), rows.len(), "{rows:#?}");
+    assert!(action(&page, "read", "deliver").is_some());
+
+    debugger.act(&debugger.page("?at=0"), "read", "deliver");
+    assert_eq!(debugger.first_page()["menu"]["others"][0]["label"], "1 step, up to client → n0: read");
+}
+
+#[test]
+fn a_client_that_calls_two_nodes_has_two_lanes_with_different_names() {
+    if is_child() {
+        return tickets().in_order("c0 → n0: generate\nc0 → n1: generate").assert_valid();
+    }
+
+    assert_eq!(Debugger::open("1").first_page()["client_names"], json!({"0": "c0 at n0", "1": "c0 at n1"}));
+}
+
+#[test]
+fn a_partition_stops_messages_until_it_is_healed() {
+    if is_child() {
+        return tellers().nodes(5).latency(ms(100)).nemesis(Nemesis::partitions()).run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let first = debugger.first_page();
+    assert_eq!(end_of_partition(&first), None);
+
+    let cut = debugger.click(&first, "continue at random for");
+    let gossips = steps_with(&cut, "gossip");
+    assert!(!gossips.is_empty() && gossips.iter().all(|step| step.ends_with("is lost")), "{gossips:?}");
+    assert_eq!(end_of_partition(&cut), None);
+
+    let recovered = debugger.click(&cut, "run the recovery");
+    assert!(recovered["verdict"] == "invalid" && end_of_partition(&recovered).is_some());
+
+    let healed = debugger.act(&first, "partition", "heal");
+    let later = debugger.click(&healed, "continue at random for");
+    let gossips = steps_with(&later, "gossip");
+    assert!(!gossips.is_empty() && gossips.iter().all(|step| !step.ends_with("is lost")), "{gossips:?}");
+    assert!(end_of_partition(&healed).is_some() && end_of_partition(&later) == end_of_partition(&healed));
+    assert_eq!(action(&later, "partition", "heal"), None);
+
+    // Saved steps do not say when it has healed, but a delivery proves that it has.
+    let (point, _) = text(&later["by_hand"]["at"]).split_once('&').unwrap();
+    assert!(end_of_partition(&debugger.page(point)).is_some());
+}
+
+#[test]
+fn random_steps_do_not_reach_an_isolated_node() {
+    if is_child() {
+        return tellers().in_order(r#"c0 → n0: broadcast {"message":1}"#).assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let isolated = debugger.act(&debugger.page("?at=0"), "n2", "isolate");
+    let (_, cut) = text(&isolated["by_hand"]["at"]).split_once('&').unwrap();
+
+    // One gossip is still in flight to it at the later point.
+    let page = debugger.page(&format!("?at=1&{cut}"));
+    let page = debugger.click(&page, "continue at random for");
+    assert_eq!(steps_with(&page, "gossip"), ["n0 → n2: gossip is lost", "n0 → n1: gossip"]);
+}
+
+#[test]
+fn a_kill_has_the_status_before_it() {
+    if is_child() {
+        return tickets().nemesis(Nemesis::kills()).run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let page = debugger.act(&debugger.first_page(), "generate", "deliver");
+    let page = debugger.act(&page, "n1", "kill");
+    let page = debugger.request(&page, "n1", &json!({"type": "generate"}));
+    assert!(story(&page).contains(&"n1 was killed [n1: issued 1]"), "{:#?}", story(&page));
+}
+
+#[test]
+fn the_run_of_a_model_check_tells_a_loss_and_the_recovery_at_their_own_times() {
+    let result = tellers().every_order(Bounds::default().operations(2).losses(1));
+    assert!(result.to_string().contains("is lost\n      ↳ the recovery begins"), "{result}");
+
+    let run = result.failure.unwrap().run;
+    let story = ReportData::new(&run, RunInfo::new("broadcast")).story;
+    let times =
+        |words| story.iter().filter(|step| step.text.contains(words)).map(|it| it.time).collect::<Vec<_>>();
+    let losses = run.journal.iter().filter(|event| event.kind == EventKind::Lost);
+
+    assert_eq!(losses.map(|event| event.time).collect::<Vec<_>>(), [ms(3)]);
+    assert_eq!(times("is lost"), [3_000]);
+    assert_eq!(times("the recovery begins"), [4_000]);
+}
+
+#[test]
+fn the_run_of_a_model_check_counts_its_messages() {
+    let run = tellers().every_order(Bounds::default().operations(2).losses(1)).failure.unwrap().run;
+
+    // One broadcast with two gossips, and three final reads.
+    assert_eq!((run.servers.sent, run.servers.received), (2, 1));
+    assert_eq!((run.clients.sent, run.clients.received), (8, 8));
+    assert_eq!(run.messages_per_operation(), Some(0.5));
 }

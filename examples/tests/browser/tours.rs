@@ -27,7 +27,7 @@ pub(crate) fn serve_if_asked() -> bool {
 }
 
 /// A child process that serves a tour, until this is dropped.
-struct Opened(Child);
+pub(crate) struct Opened(Child);
 
 impl Drop for Opened {
     fn drop(&mut self) {
@@ -37,7 +37,7 @@ impl Drop for Opened {
 }
 
 /// Opens a tour, and returns the address of its page.
-fn open(tour: &str) -> (Opened, String) {
+pub(crate) fn open(tour: &str) -> (Opened, String) {
     let mut command = Command::new(env::current_exe().unwrap());
     command
         .env("TOUR_UNDER_TEST", tour)

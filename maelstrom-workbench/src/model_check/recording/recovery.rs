@@ -1,7 +1,8 @@
 //! The steps of a recovery in a recorded run.
 //!
-//! The recovery begins a millisecond after the last step of the trace. Each of its steps comes at its time in the recovery, or a millisecond
-//! after the step before it if that is later. The history has the operations of all steps. The journal and the states lack the middle of a long recovery.
+//! The recovery begins a millisecond after the last step of the trace. Each of its steps comes at its time in the recovery, or
+//! a millisecond after the step before it if that is later. The history has the operations of all steps. The journal and the
+//! states lack the middle of a long recovery.
 
 use std::{collections::BTreeSet, ops::Range, rc::Rc, time::Duration};
 

@@ -219,8 +219,8 @@ function noteOf(leftOut) {
     counts.length ? `Left out: ${counts.join(", and ")}.` : "",
     start > 0 ? `No states were recorded before ${clock(start)}.` : "",
     endsEarly() ? `No states were recorded after ${clock(lastTime())}.` : "",
-    report.states.texts.some((text) => text.endsWith("…"))
-      ? "Changes at the end of a very long state are missing."
+    report.states.texts.some((text) => /… \d+ more[,\]} ]|…$/.test(text))
+      ? "Long collections are abridged: of many changes in one step, only the first and the last are shown."
       : "",
   ].join(" ");
 }

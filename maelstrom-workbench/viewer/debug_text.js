@@ -8,12 +8,20 @@ const KEY_TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{}]|: /g;
 const WRAPPER = /"(?:[^"\\]|\\.)*"|\b(?:Some|Number|String|Bool)\(("(?:[^"\\]|\\.)*"|[^()]*)\)/g;
 const CELL = /^(?:(?:Ref)?Cell \{ value: (.*) \}|(?:Mutex|RwLock) \{ data: (.*), poisoned: false, \.\. \})$/s;
 
+/** What stands for the items that `report/html/long_states.rs` has left out. */
+const GAP = /^… (\d+) more$/;
+
 /** No state is nested deeper, unless it is meant to stop this page. */
 export const MAX_DEPTH = 20;
 
 /**
  * The outermost level of a value. A map is a set of `key: value`.
- * @typedef {{ kind: "struct" | "tuple" | "list" | "set" | "atom", name: string, items: string[] }} Parts
+ * @typedef {object} Parts
+ * @property {"struct" | "tuple" | "list" | "set" | "atom"} kind
+ * @property {string} name
+ * @property {string[]} items those that the report has
+ * @property {number[]} positions theirs among all items
+ * @property {number} count the number of all items
  */
 
 /**
@@ -36,10 +44,22 @@ export function unwrapped(text) {
 export function partsOf(text) {
   const [opening, name, bracket] = /^([\w:<>, ]{0,200}?) ?([{[(])/.exec(text) ?? [];
   const isCut = text.endsWith("…");
-  if (!opening || !(isCut || /[)\]}]$/.test(text))) return { kind: "atom", name: "", items: [] };
+  if (!opening || !(isCut || /[)\]}]$/.test(text)))
+    return { kind: "atom", name: "", items: [], positions: [], count: 0 };
 
   const kind = bracket === "[" ? "list" : bracket === "(" ? "tuple" : name ? "struct" : "set";
-  return { kind, name, items: split(text.slice(opening.length, isCut ? undefined : -1)) };
+  /** @type {Parts} */
+  const parts = { kind, name, items: [], positions: [], count: 0 };
+
+  for (const item of split(text.slice(opening.length, isCut ? undefined : -1))) {
+    const gap = GAP.exec(item);
+    if (!gap) {
+      parts.items.push(item);
+      parts.positions.push(parts.count);
+    }
+    parts.count += gap ? Number(gap[1]) : 1;
+  }
+  return parts;
 }
 
 /**

@@ -1,7 +1,7 @@
 // What differs between two values in Rust's `Debug` format, down to the field or the entry.
 
 import { entryOf, fieldsOf, MAX_DEPTH, partsOf, shapeOf } from "./debug_text.js";
-import { MAX_WHOLE, shownKey } from "./shown_values.js";
+import { MAX_VALUE, MAX_WHOLE, shownKey } from "./shown_values.js";
 
 /** @import { Parts } from "./debug_text.js" */
 
@@ -97,11 +97,16 @@ function byKeys(both, entries, pathOf, depth) {
 function ofSets([old, now], path) {
   const onlyIn = (/** @type {Parts} */ one, /** @type {Parts} */ other) => {
     const others = new Set(other.items);
-    return isCutOff(other) ? "" : one.items.filter((item) => !others.has(item)).join(", ");
+    const own = isCutOff(other) ? [] : one.items.filter((item) => !others.has(item));
+
+    // Items share a line only if none is cut there.
+    return own.length && own.join(", ").length <= MAX_VALUE ? [own.join(", ")] : own;
   };
 
-  const [before, after] = [onlyIn(old, now), onlyIn(now, old)];
-  return [...(before ? [{ path, before }] : []), ...(after ? [{ path, after }] : [])];
+  return [
+    ...onlyIn(old, now).map((before) => ({ path, before })),
+    ...onlyIn(now, old).map((after) => ({ path, after })),
+  ];
 }
 
 /**
@@ -111,7 +116,10 @@ function ofSets([old, now], path) {
  * @param {number} depth
  * @returns {Difference[]}
  */
-function ofLists([{ items: old }, { items: now }], path, depth) {
+function ofLists(both, path, depth) {
+  const [{ items: old }, { items: now }] = both;
+  const { positions } = both[old.length > now.length ? 0 : 1];
+  const pathOf = (/** @type {number} */ k) => `${path}[${positions[k]}]`;
   const shortest = Math.min(old.length, now.length);
 
   let start = 0;
@@ -121,9 +129,9 @@ function ofLists([{ items: old }, { items: now }], path, depth) {
 
   const [removed, added] = [old, now].map((items) => items.slice(start, items.length - sharedEnd));
   const offsets = [...(removed.length > added.length ? removed : added).keys()];
-  const inPlace = offsets.flatMap((k) => differences(removed[k], added[k], `${path}[${start + k}]`, depth + 1));
+  const inPlace = offsets.flatMap((k) => differences(removed[k], added[k], pathOf(start + k), depth + 1));
 
-  const moved = ofQueues(old, now, path);
+  const moved = ofQueues(old, now, pathOf);
   return moved && moved.length < inPlace.length ? moved : inPlace;
 }
 
@@ -131,16 +139,16 @@ function ofLists([{ items: old }, { items: now }], path, depth) {
  * Returns the items that a queue has lost at its front and gained at its end, if nothing else has changed.
  * @param {string[]} old
  * @param {string[]} now
- * @param {string} path
+ * @param {(item: number) => string} pathOf
  * @returns {Difference[] | undefined}
  */
-function ofQueues(old, now, path) {
+function ofQueues(old, now, pathOf) {
   const popped = old.indexOf(now[0], 1);
   const kept = old.slice(popped);
   if (popped < 0 || kept.some((item, k) => item !== now[k])) return undefined;
 
   return [
-    ...old.slice(0, popped).map((before, k) => ({ path: `${path}[${k}]`, before })),
-    ...now.slice(kept.length).map((after, k) => ({ path: `${path}[${kept.length + k}]`, after })),
+    ...old.slice(0, popped).map((before, k) => ({ path: pathOf(k), before })),
+    ...now.slice(kept.length).map((after, k) => ({ path: pathOf(kept.length + k), after })),
   ];
 }

@@ -9,42 +9,25 @@ import { cut } from "./format.js";
 /** The length up to which a list, a set or a tuple is shown whole, and not by its items. */
 export const MAX_WHOLE = 28;
 /** The length of a value that is shown, and the number of equal characters before a difference in a longer one. */
-const MAX_VALUE = 90;
+export const MAX_VALUE = 90;
 const CONTEXT = 12;
+/** The number of fields up to which a struct or a tuple keeps all, since any of them may have a variant. */
+const MAX_FIELDS = 8;
 
-/** Strings, the names of structs, the spaces inside their braces, and the last digits of durations. */
-const NOISE = /("(?:[^"\\]|\\.)*")|\b([A-Z]\w*) \{ | (\})|(\.\d{3})\d+(?=[mµ]?s\b)/g;
-/** The name of a struct, and its first field. */
-const STRUCT = /\b([A-Z]\w*) \{ (\w+)/g;
+/** Strings, the spaces inside braces, and the last digits of durations. */
+const NOISE = /("(?:[^"\\]|\\.)*")|(\{) | (\})|(\.\d{3})\d+(?=[mµ]?s\b)/g;
 /** Strings, and the names of fields. */
 const FIELD = /"((?:[^"\\]|\\.)*)"|\b[a-z_]\w*: /g;
 
 /**
- * Returns the names of the structs that begin with the same field as another one. They are probably variants of an enum.
- * @param {string[]} texts
- */
-function variantsIn(texts) {
-  const structs = texts.flatMap((text) => [...text.matchAll(STRUCT)]);
-  const byField = [...Map.groupBy(structs, ([, , field]) => field).values()];
-
-  const names = byField.map((same) => new Set(same.map(([, name]) => name)));
-  return new Set(names.flatMap((same) => (same.size > 1 ? [...same] : [])));
-}
-
-/**
- * Returns a value without wrappers, and without the names of the structs in it: `Some([Entry { term: 2 }])` is `[{term: 2}]`.
+ * Returns a value without wrappers: `Some([Entry { term: 2 }])` is `[Entry {term: 2}]`. All names stay, since `Debug` does
+ * not tell a struct from a variant.
  * @param {string} text
- * @param {Set<string>} [variants] the names to keep
  */
-export function compact(text, variants = variantsIn([text])) {
-  const plain = simplified(text).replace(/^Some\((.*)\)$/s, "$1");
-
-  return plain.replace(NOISE, (_, string, name, brace, digits, offset) => {
-    // The outermost name may be that of a variant too, such as `Leader`.
-    if (name) return offset === 0 || variants.has(name) ? `${name} {` : "{";
-    return string ?? brace ?? digits;
-  });
-}
+export const compact = (text) =>
+  simplified(text)
+    .replace(/^Some\((.*)\)$/s, "$1")
+    .replace(NOISE, "$1$2$3$4");
 
 /**
  * Returns the key of a map for the path of a difference.
@@ -57,18 +40,13 @@ export const shownKey = (key) => cut(compact(key).replace(FIELD, "$1"), MAX_VALU
  * @param {Difference} difference
  */
 export function shownValues({ before, after }) {
-  const variants = variantsIn([before ?? "", after ?? ""]);
-  const compacted = [before, after].map((text) => text && compact(text, variants));
-  const values = compacted[0] === compacted[1] ? [before, after] : compacted;
-  const [first = "", second = ""] = values;
+  const both = [before, after].filter((text) => text !== undefined);
+  const [first, second] = [before, after].map((text) => text && abridged(text, both, MAX_VALUE));
 
   // What a variant held is in an earlier row.
-  const [old, now] = [partsOf(first), partsOf(second)];
-  if (second && old.name && old.name !== now.name && first.length > MAX_WHOLE)
-    return [`${old.name} …`, cut(second, MAX_VALUE)];
-
-  const isLong = Math.max(first.length, second.length) > MAX_VALUE;
-  return values.map((text) => (text && isLong ? around(text, sharedLength(first, second), MAX_VALUE) : text));
+  const [old, now] = [partsOf(first ?? ""), partsOf(second ?? "")];
+  const isReplaced = first && second && old.name && old.name !== now.name && first.length > MAX_WHOLE;
+  return [isReplaced ? `${old.name} …` : first, second];
 }
 
 /**
@@ -100,18 +78,17 @@ function around(text, position, most) {
  * @returns {string}
  */
 export function abridged(text, others, most, depth = 0) {
-  const variants = variantsIn([text, ...others]);
-  const whole = compact(text, variants);
-  const hidesDifference = others.some((other) => other !== text && compact(other, variants) === whole);
+  const whole = compact(text);
+  const hidesDifference = others.some((other) => other !== text && compact(other) === whole);
   if (hidesDifference && text.length <= most) return text;
-  if (whole.length <= most && !hidesDifference) return whole;
+  if ((whole.length <= most && !hidesDifference) || /^\w+$/.test(text)) return whole;
 
   const parts = shapeOf(text);
   const theirs = others.filter((other) => other !== text).map(shapeOf);
   if (parts.kind === "atom" || depth === MAX_DEPTH) {
-    const shared = others.map((other) => sharedLength(whole, compact(other, variants)));
-    const first = Math.min(...shared.filter((length) => length < whole.length));
-    return around(whole, first === Infinity ? 0 : first, most);
+    const shown = hidesDifference ? String : compact;
+    const shared = others.filter((other) => other !== text).map((other) => sharedLength(shown(text), shown(other)));
+    return around(shown(text), shared.length ? Math.min(...shared) : 0, most);
   }
 
   const items = itemsOf(parts);
@@ -121,7 +98,7 @@ export function abridged(text, others, most, depth = 0) {
     const value = abridged(items.get(key) ?? "", conflicts, Math.max(most / 2, 3 * CONTEXT), depth + 1);
     return parts.kind === "list" || parts.kind === "tuple" || key === items.get(key)
       ? value
-      : `${compact(key, variants)}: ${value}`;
+      : `${compact(key)}: ${value}`;
   };
 
   if (parts.kind === "tuple" && items.size === 1) {
@@ -134,8 +111,10 @@ export function abridged(text, others, most, depth = 0) {
     return parts.name === "Some" ? inner : `${parts.name}(${inner})`;
   }
 
-  const shown = keptKeys(items, rivals, (key) => compact(items.get(key) ?? "", variants).length, most).map(shownItem);
-  const rest = items.size > shown.length ? [`… ${items.size - shown.length} more`] : [];
+  const isRecord = (parts.kind === "struct" || parts.kind === "tuple") && items.size <= MAX_FIELDS;
+  const kept = keptKeys(items, rivals, (key) => compact(items.get(key) ?? "").length, isRecord ? Infinity : most);
+  const shown = kept.map(shownItem);
+  const rest = parts.count > shown.length ? [`… ${parts.count - shown.length} more`] : [];
   const inside = [...shown, ...rest].join(", ");
 
   if (parts.kind === "list") return `[${inside}]`;
@@ -147,8 +126,8 @@ export function abridged(text, others, most, depth = 0) {
  * @param {Parts} parts
  * @returns {Map<string, string>}
  */
-function itemsOf({ kind, items }) {
-  if (kind === "list" || kind === "tuple") return new Map(items.map((item, k) => [String(k), item]));
+function itemsOf({ kind, items, positions }) {
+  if (kind === "list" || kind === "tuple") return new Map(items.map((item, k) => [String(positions[k]), item]));
   return new Map(items.map(entryOf).map(([key, value]) => [key, value ?? key]));
 }
 

@@ -3,6 +3,8 @@
 import { entryOf, fieldsOf, partsOf, unwrapped } from "./debug_text.js";
 import { entryLabels, keyLabel, summaryOf, valueLabels } from "./state_labels.js";
 
+/** @import { Parts } from "./debug_text.js" */
+
 /** The depth of structs up to which their fields are columns. */
 const MAX_DEPTH = 4;
 /** The number of cells in a row of a list or a set. */
@@ -62,9 +64,8 @@ export function columnsOf(values, names = [], depth = 0) {
     });
   }
 
-  const items = parts.map((it) => it?.items);
-  if (isAlike && first.kind === "list") return [{ ...column, kind: "list", ...listCells(items) }];
-  if (isAlike && first.kind === "set") return [{ ...column, kind: "set", ...setCells(items) }];
+  if (isAlike && first.kind === "list") return [{ ...column, kind: "list", ...listCells(parts) }];
+  if (isAlike && first.kind === "set") return [{ ...column, kind: "set", ...setCells(parts) }];
 
   const rows = cellsOf(values, values, valueLabels).map((cell) => ({ omitted: 0, cells: [cell] }));
   return [{ ...column, kind: "value", rows, gaps: [] }];
@@ -95,30 +96,32 @@ function cellsOf(values, owners, labelsOf) {
 
 /**
  * Aligns lists by their positions.
- * @param {(string[] | undefined)[]} lists
+ * @param {(Parts | undefined)[]} lists
  */
 function listCells(lists) {
-  const length = Math.max(...lists.map((list) => list?.length ?? 0));
-  const entries = Array.from({ length }, (_, position) => lists.map((list) => list?.[position]));
+  // The report has the same positions of all lists.
+  const positions = lists.map((list) => list?.positions ?? []).reduce((a, b) => (b.length > a.length ? b : a));
+  const { length } = positions;
+  const entries = positions.map((_, k) => lists.map((list) => list?.items[k]));
   const shown = shownPositions(entries, lists);
 
   const columns = shown.map((position) =>
     cellsOf(entries[position], lists, (texts) => entryLabels(texts, length <= FEW_CELLS)).map(
-      (cell) => cell && { ...cell, text: `[${position}] ${cell.text}`, tint: tintKey(cell.text) },
+      (cell) => cell && { ...cell, text: `[${positions[position]}] ${cell.text}`, tint: tintKey(cell.text) },
     ),
   );
 
   // Unlike the entries of a map, those of a list have no key that would show a gap.
-  const gaps = [...shown.keys()].filter((k) => k > 0 && shown[k] > shown[k - 1] + 1);
+  const gaps = [...shown.keys()].filter((k) => k > 0 && positions[shown[k]] > positions[shown[k - 1]] + 1);
   return { rows: rowsOf(lists, columns), gaps };
 }
 
 /**
  * Aligns maps by their keys, and sets by their items.
- * @param {(string[] | undefined)[]} lists
+ * @param {(Parts | undefined)[]} lists
  */
 function setCells(lists) {
-  const maps = lists.map((list) => new Map(list?.map((item) => [entryOf(item)[0], item])));
+  const maps = lists.map((list) => new Map(list?.items.map((item) => [entryOf(item)[0], item])));
   const keys = [...new Set(maps.flatMap((map) => [...map.keys()]))].sort(KEY_ORDER.compare);
   const entries = keys.map((key) => maps.map((map) => map.get(key)));
 
@@ -178,11 +181,11 @@ const distinct = (values) => [...new Set(values)].filter((value) => value !== un
 const tintKey = (text) => (partsOf(text).items.length ? summaryOf(text) : undefined);
 
 /**
- * @param {(string[] | undefined)[]} lists
+ * @param {(Parts | undefined)[]} lists
  * @param {(Cell | null)[][]} columns the cells of all nodes, for each position
  */
 const rowsOf = (lists, columns) =>
   lists.map((list, node) => {
     const cells = list ? columns.map((column) => column[node]) : [];
-    return { omitted: (list?.length ?? 0) - cells.filter(Boolean).length, cells };
+    return { omitted: (list?.count ?? 0) - cells.filter(Boolean).length, cells };
   });

@@ -45,8 +45,8 @@ export function valueLabels(texts) {
     const shared = Math.min(...alike.map((other) => sharedLength(text, other)));
 
     // The name of a variant, such as `Leader`, tells it from the values of the other nodes.
-    const name = cut(partsOf(text).name, MAX_SUMMARY);
-    return cut(`${name}…${text.slice(shared - CONTEXT)}`, MAX_VALUE);
+    const { name } = partsOf(text);
+    return cut(`${name}…${text.slice(shared - CONTEXT)}`, MAX_VALUE + Math.max(name.length - MAX_SUMMARY, 0));
   });
 }
 
@@ -57,10 +57,11 @@ export function valueLabels(texts) {
  * @param {boolean} hasRoom
  */
 export function entryLabels(texts, hasRoom) {
-  const wholes = texts.map((text) => compact(text).replace(/^\w+ (?=\{)/, ""));
+  const areVariants = new Set(texts.map((text) => partsOf(text).name)).size > 1;
+  const wholes = texts.map((text) => (areVariants ? compact(text) : compact(text).replace(/^\w+ (?=\{)/, "")));
   if (hasRoom && areDistinct(wholes) && wholes.every((text) => text.length <= MAX_WHOLE)) return wholes;
 
-  return areDistinct(texts.map(summaryOf)) ? texts.map(markedSummary) : differenceLabels(texts);
+  return !areVariants && areDistinct(texts.map(summaryOf)) ? texts.map(markedSummary) : differenceLabels(texts);
 }
 
 /**

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `data`, `evidence`, `figures` | what a report has, the operations that it centres on, and its figures for `results.json` |
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
+//! | `long_states` | what stays of states that are too long for a page |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
 //! | `headline`, `story`, `clues` | the failure in one line, and the steps that led to it |
 //! | `recorded_faults` | the faults in the history of a file |
@@ -22,6 +23,7 @@ mod figures;
 mod headline;
 mod labels;
 mod log_files;
+mod long_states;
 pub(crate) mod menu;
 mod message_rows;
 mod messages;

@@ -97,7 +97,7 @@ impl ReportPage {
     pub fn of(run: &Run, data: ReportData) -> Self {
         Self {
             statuses: steps::statuses(run),
-            timers: steps::timers(run),
+            timers: steps::timers(run, &data.states),
             legal_order: Focus::of(run).evidence.legal_order,
             labels: Labels::of(run, &data),
             client_names: client_names(&run.history).clone(),

@@ -3,12 +3,15 @@
 //! The table of states is built from `Debug` texts. Nodes implement `Debug` anyway, so the table needs no further trait
 //! and no schema. In return, a handwritten `Debug` in another format appears as a single column of text.
 
-use std::collections::{HashMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    ops::Range,
+};
 
 use maelstrom::engine::LogLine;
 use serde::{Deserialize, Serialize};
 
-use super::{history_time, micros, text, window};
+use super::{history_time, long_states, micros, text, window};
 use crate::{
     base::journal::Cause,
     harness::{
@@ -23,8 +26,7 @@ const MAX_LOGS: usize = 3_000;
 const MAX_LOG: usize = 500;
 /// The length of a status, and of the names of a step's timers, in bytes.
 const MAX_STATUS: usize = 100;
-/// The length of a state, and of all different states, in bytes.
-const MAX_STATE: usize = 10_000;
+/// The length of all different states, once they are abridged, in bytes.
 const MAX_STATES_SIZE: usize = 8_000_000;
 
 /// A log line of a node.
@@ -41,7 +43,7 @@ pub struct LogEntry {
 /// The states of nodes after their steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct States {
-    /// The states, formatted with `Debug`.
+    /// The states, formatted with `Debug`. Long ones have `… 900 more` for entries that stay the same.
     pub texts: Vec<String>,
     /// The steps: the time in µs by the history's clock, the node's index, the number of the message that it handled or -1 for
     /// a timer, and the index of its state.
@@ -66,12 +68,15 @@ pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
 }
 
 /// Returns the handlers of the steps that handled no message, by their positions in [`States::steps`].
-pub(super) fn timers(run: &Run) -> Vec<(usize, String)> {
-    let of_timers = shown_states(run).iter().enumerate().filter(|(_, state)| state.cause == Cause::Timer);
+pub(super) fn timers(run: &Run, states: &States) -> Vec<(usize, String)> {
+    let handlers = run.timer_handlers.iter();
+    let handlers: HashMap<_, _> = handlers
+        .map(|((time, node), names)| ((history_time(*time, run.history_start), *node), names))
+        .collect();
 
-    let named = of_timers.filter_map(|(position, state)| {
-        let handlers = run.timer_handlers.get(&(state.time, state.node))?;
-        Some((position, text::cut(&format::list(handlers, "and"), MAX_STATUS)))
+    let named = states.steps.iter().enumerate().filter_map(|(position, &(time, node, message, _))| {
+        let names = handlers.get(&(time, node)).filter(|_| message < 0)?;
+        Some((position, text::cut(&format::list(names, "and"), MAX_STATUS)))
     });
     named.collect()
 }
@@ -92,46 +97,60 @@ pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
     all.drain(window(at, all.len(), MAX_LOGS)).collect()
 }
 
-/// Returns all states of a run if they fit, and otherwise those that lead to its failure.
-fn shown_states(run: &Run) -> &[NodeState] {
-    let last = last_that_fit(&run.states);
-    if last.len() == run.states.len() || run.verdict() != Verdict::Invalid {
+/// Returns the texts of a run's states. Each is compared with its node's next one, and the last ones with each other.
+fn abridged_texts(states: &[NodeState]) -> Vec<String> {
+    let (mut compared, mut last) = (Vec::new(), BTreeMap::new());
+    for (at, state) in states.iter().enumerate() {
+        compared.extend(last.insert(state.node, at).map(|before| [before, at]));
+    }
+    compared.extend(last.values().zip(last.values().skip(1)).map(|(one, other)| [*one, *other]));
+
+    let texts: Vec<&str> = states.iter().map(|state| &*state.text).collect();
+    long_states::abridged(&texts, &compared)
+}
+
+/// Returns the positions of all states of a run if their texts fit, and otherwise of those that lead to its failure.
+fn shown_states(run: &Run, texts: &[String]) -> Range<usize> {
+    let last = last_that_fit(texts);
+    if last.start == 0 || run.verdict() != Verdict::Invalid {
         return last;
     }
 
     let end = *run.failure_window().end();
     match run.states.partition_point(|state| state.time <= end) {
         0 => last,
-        until_failure => last_that_fit(&run.states[..until_failure]),
+        until_failure => last_that_fit(&texts[..until_failure]),
     }
 }
 
-fn last_that_fit(states: &[NodeState]) -> &[NodeState] {
+fn last_that_fit(texts: &[String]) -> Range<usize> {
     let (mut size, mut counted) = (0, HashSet::new());
-    let fitting = states.iter().rev().take_while(|&state| {
-        if counted.insert(&state.text) {
-            size += state.text.len().min(MAX_STATE);
+    let fitting = texts.iter().rev().take_while(|&text| {
+        if counted.insert(text) {
+            size += text.len();
         }
         size <= MAX_STATES_SIZE
     });
 
-    &states[states.len() - fitting.count()..]
+    texts.len() - fitting.count()..texts.len()
 }
 
 impl States {
     pub(super) fn of(run: &Run) -> Self {
-        let (mut states, mut known) = (Self::default(), HashMap::new());
-        for state in shown_states(run) {
-            let text = *known.entry(&*state.text).or_insert_with(|| {
-                states.texts.push(text::cut(&state.text, MAX_STATE));
-                states.texts.len() - 1
-            });
+        let texts = abridged_texts(&run.states);
+        let shown = shown_states(run, &texts);
+        let (texts, positions) = long_states::distinct(texts[shown.clone()].iter().map(String::as_str));
+
+        let step = |(state, text): (&NodeState, usize)| {
             let message = match state.cause {
                 Cause::Message(id) => i64::try_from(id).unwrap_or(i64::MAX),
                 _ => -1,
             };
-            states.steps.push((history_time(state.time, run.history_start), state.node, message, text));
+            (history_time(state.time, run.history_start), state.node, message, text)
+        };
+        Self {
+            texts: texts.into_iter().map(str::to_owned).collect(),
+            steps: run.states[shown].iter().zip(positions).map(step).collect(),
         }
-        states
     }
 }

@@ -113,9 +113,12 @@ export function abridged(text, others, most, depth = 0) {
 
   const isRecord = (parts.kind === "struct" || parts.kind === "tuple") && items.size <= MAX_FIELDS;
   const kept = keptKeys(items, rivals, (key) => compact(items.get(key) ?? "").length, isRecord ? Infinity : most);
-  const shown = kept.map(shownItem);
-  const rest = parts.count > shown.length ? [`… ${parts.count - shown.length} more`] : [];
-  const inside = [...shown, ...rest].join(", ");
+  const gap = (/** @type {number} */ count) => (count > 0 ? [`… ${count} more`] : []);
+
+  // In a list, a gap stands where its items are.
+  const places = kept.map((key, k) => (parts.kind === "list" ? Number(key) : k));
+  const shown = kept.flatMap((key, k) => [...gap(places[k] - (places[k - 1] ?? -1) - 1), shownItem(key)]);
+  const inside = [...shown, ...gap(parts.count - (places.at(-1) ?? -1) - 1)].join(", ");
 
   if (parts.kind === "list") return `[${inside}]`;
   return parts.kind === "tuple" ? `${parts.name}(${inside})` : `${parts.name} {${inside}}`.trimStart();

@@ -250,3 +250,45 @@ fn token_length(text: &[u8]) -> usize {
         _ => 1,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use super::*;
+
+    fn state(change: usize, at: usize) -> String {
+        let value = |part: usize, key: usize| if (part, key) == (change, at) { 777_777 } else { key };
+        let log: Vec<_> = (0..2_000).map(|key| Some((value(1, key), '}'))).collect();
+        let map: BTreeMap<_, _> = (0..2_000).map(|key| (format!("a: [{key}"), value(2, key))).collect();
+        let set: BTreeSet<_> = (0..2_000).map(|key| value(3, key)).collect();
+        let text: Vec<_> = (0..2_000).map(|key| value(4, key).to_string()).collect();
+
+        format!(
+            "Node {{ log: {log:?}, map: {map:?}, set: {set:?}, text: {:?}, last: 1 }}",
+            text.join("\"é\\")
+        )
+    }
+
+    #[test]
+    fn a_change_is_kept_wherever_it_is() {
+        let before = state(0, 0);
+
+        for (change, at) in (1..=4).flat_map(|change| [0, 7, 1_001, 1_999].map(|at| (change, at))) {
+            let short = abridged(&[&before, &state(change, at)], &[[0, 1]]);
+
+            assert!(short[1].contains("777777") && short[1].len() < 1_000, "{short:#?}");
+            assert!(short.iter().all(|text| Collection::parse(text).is_some_and(|it| it.entries.len() == 5)));
+        }
+    }
+
+    #[test]
+    fn entries_that_are_left_out_are_counted() {
+        let [before, after] = [5_000, 5_001].map(|length| format!("{:?}", Vec::from_iter(0..length)));
+
+        assert_eq!(
+            abridged(&[&before, &after], &[[0, 1]]),
+            ["[0, 1, 2, … 4994 more, 4997, 4998, 4999]", "[0, 1, 2, … 4994 more, 4997, 4998, 4999, 5000]"]
+        );
+    }
+}

@@ -136,6 +136,9 @@ export class Drawing {
       make("a", { href, download: `${report.info.workload}-${selection.tab}.${type}` }).click();
       setTimeout(() => URL.revokeObjectURL(href), 1000);
     };
+
+    // A tab that has just been opened is painted only in the next frame.
+    this.paint();
     if (type === "png") return this.canvas.toBlob(download);
 
     const { context } = this;

@@ -1,7 +1,7 @@
 // The report's data, and lookups in its operations.
 
 import { by } from "./dom.js";
-import { axis, plain } from "./format.js";
+import { axis, plain, withoutEscapes } from "./format.js";
 
 /** @import { Fault, Operation, Report } from "./types.js" */
 
@@ -16,6 +16,7 @@ export async function load() {
   const bytes = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
   report = JSON.parse(await new Response(stream).text());
+  for (const log of report.logs) log.text = withoutEscapes(log.text);
   axis.unit = report.file?.unit ?? null;
   operationsByIndex = new Map(report.operations.map((operation) => [operation.index, operation]));
 }

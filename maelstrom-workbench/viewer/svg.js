@@ -1,6 +1,13 @@
 // A drawing context that writes SVG: it has the methods and properties of a canvas that the drawings use.
 
-const text = (/** @type {unknown} */ value) => String(value).replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+/** What XML can't hold, even as an entity. */
+const FORBIDDEN = /[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu;
+
+/** @param {unknown} value */
+const text = (value) =>
+  String(value)
+    .replace(FORBIDDEN, " ")
+    .replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
 const round = (/** @type {number} */ value) => Math.round(value * 10) / 10;
 
 /** @typedef {{ file(width: number, height: number): string }} SvgFile returns the whole drawing */

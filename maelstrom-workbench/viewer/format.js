@@ -52,7 +52,10 @@ export const roundClock = (us) => clock(us).replace(/\d+\.\d+/, (number) => Stri
 export function duration(us) {
   if (axis.unit) return plural(Math.round(us / 1e3), axis.unit === "line" ? "line" : "place");
   if (us < 1e3) return `${us} µs`;
-  return us < 1e6 ? `${(us / 1e3).toFixed(us < 1e5 ? 1 : 0)} ms` : `${(us / 1e6).toFixed(1)} s`;
+  if (us >= 1e6) return `${(us / 1e6).toFixed(1)} s`;
+
+  // Milliseconds are rounded down, as in the sentences of the story.
+  return `${us < 1e5 ? (Math.floor(us / 100) / 10).toFixed(1) : Math.floor(us / 1e3)} ms`;
 }
 
 /**

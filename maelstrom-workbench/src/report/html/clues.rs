@@ -99,7 +99,7 @@ pub(super) fn lost_value(data: &ReportData) -> Vec<StoryStep> {
                 more => format!(", like {more} more"),
             };
             steps.push(StoryStep {
-                time: message.sent(),
+                time: message.ended().unwrap_or(message.sent()),
                 text: format!("`{}` with {} {route} was {end}{again}", message.kind(), value.value),
                 target: StoryTarget::Message(message.id()),
             });

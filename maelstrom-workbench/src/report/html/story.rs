@@ -41,7 +41,13 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     let first_problem = (!problems.is_empty()).then(|| problems.remove(0));
     let mut steps = told_steps(run, data);
     steps.extend(run.possible_causes.iter().map(|cause| clues::possible_cause(data, cause)));
-    steps.extend(clues::lost_value(data));
+    for clue in clues::lost_value(data) {
+        // It says more than the entry for the same loss. Both times were rounded to µs.
+        let is_of_message = matches!(clue.target, StoryTarget::Message(_));
+        steps
+            .retain(|step| !is_of_message || step.target != clue.target || step.time.abs_diff(clue.time) > 1);
+        steps.push(clue);
+    }
     steps.extend(problems);
     steps.compact_sort_by_key(|step| step.time);
 

@@ -1,7 +1,7 @@
 // The files with the logs of nodes: their ends, which the page has, and links to them.
 
 import { heading, make } from "./dom.js";
-import { plural, withoutEscapes } from "./format.js";
+import { clock, plural, withoutEscapes } from "./format.js";
 import { report } from "./report.js";
 
 /** @import { LogFile } from "./types.js" */
@@ -58,7 +58,8 @@ const hasFailed = ({ node }) => report.labels.failed_nodes.includes(node);
 function whereIs({ path, is_linked, bytes }) {
   // Encoded, no name can be taken for a scheme, a query or a host.
   const href = path.split("/").map(encodeURIComponent).join("/");
-  return [is_linked ? make("a", { href }, path) : path, `, ${plural(bytes, "byte")}`];
+  const lead = report.log_lead ? `; its times are ${clock(report.log_lead)} ahead of this page's` : "";
+  return [is_linked ? make("a", { href }, path) : path, `, ${plural(bytes, "byte")}${lead}`];
 }
 
 /** @param {LogFile} file */

@@ -51,19 +51,45 @@ function messageRows() {
 
 /** Counts messages by type and outcome, and by sender and receiver. */
 function messageCounts() {
-  const { types, pairs, total } = report.messages;
+  const { pairs, total } = report.messages;
   const names = [...new Set(pairs.flatMap((pair) => pair.slice(0, 2).map(String)))].sort((a, b) =>
     a.localeCompare(b, "en", { numeric: true }),
   );
   const counts = new Map(pairs.map(([src, dest, count]) => [`${src} ${dest}`, count]));
   const perOperation = report.messages_per_operation;
-  const rate = perOperation == null ? "" : `, ${perOperation.toFixed(2)} between nodes for each operation`;
-  const heads = ["type", "sent", "by timers", "received", "lost", "partitioned", "receiver down"];
-  const byType = types.map(({ kind, sent, by_timers, ends }) => [kind, sent, by_timers, ...ends]);
-  const shown = [make("p", {}, plural(total, "message") + rate), table(heads, byType), ...byteCounts()];
+  const rate = perOperation ? `, ${perOperation.toFixed(2)} between nodes for each operation` : "";
+  const shown = [make("p", {}, plural(total, "message") + rate), typeCounts(), ...byteCounts()];
   if (names.length > 40) return shown;
   const byPair = names.map((src) => [src, ...names.map((dest) => counts.get(`${src} ${dest}`) ?? "")]);
   return [...shown, table(["from ↓ to →", ...names], byPair)];
+}
+
+/** Counts by type, so that what was sent and its copies are as many as the outcomes. */
+function typeCounts() {
+  const { types, total } = report.messages;
+  const waiting = Map.groupBy(
+    messages.where((k) => messages.isInFlight(k)),
+    (k) => messages.word("kind", k),
+  );
+
+  const rows = types.map(({ kind, sent, by_timers, ends }) => {
+    const ended = ends.reduce((sum, count) => sum + count);
+    // A long run's report lacks some messages.
+    const inFlight = Math.max(waiting.get(kind)?.length ?? 0, messages.count < total ? sent - ended : 0);
+    return [kind, sent, by_timers, ...ends, inFlight, Math.max(ended + inFlight - sent, 0)];
+  });
+  const heads = [
+    "type",
+    "sent",
+    "by timers",
+    "received",
+    "lost",
+    "partitioned",
+    "receiver down",
+    "in flight",
+    "copies",
+  ];
+  return table(heads, rows);
 }
 
 /** Lists the bytes between nodes by type. Traces, and runs that were stored without them, have none. */

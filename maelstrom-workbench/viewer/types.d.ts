@@ -42,6 +42,7 @@ export interface Report {
   nodes: string[];
   concurrency: number;
   end: Time;
+  recovery: Time | null;
   evidence: number[];
   cycle: Cycle | null;
   linearization_failure: { suspects: { index: number; failed: boolean }[] } | null;
@@ -62,6 +63,7 @@ export interface Report {
   story: Step[];
   logs: { time: Time; node: string; text: string }[];
   log_files: LogFile[];
+  log_lead: Time;
   states: { texts: string[]; steps: [Time, number, number, number][] };
   timers?: [number, string][];
   by_hand: Controls | null;
@@ -80,6 +82,7 @@ export interface Labels {
   errors: Partial<Record<number, string>>;
   same_as_headline: string[];
   does_not_repeat: boolean;
+  is_of_other_run: boolean;
   failed_nodes: string[];
 }
 
@@ -222,8 +225,8 @@ export interface Step {
   target: { kind: "run" } | { kind: "operation" | "message"; id: number } | { kind: "node"; id: string };
 }
 
-/** What is selected. Times are in µs. */
+/** What is selected. Times are in µs, and a `step` is the position of the state that is shown with it. */
 export type Selected =
-  | { kind: "message" | "operation" | "value"; id: number; time?: Time }
-  | { kind: "node"; id: string; time: Time }
+  | { kind: "message" | "operation" | "value"; id: number; time?: Time; step?: number }
+  | { kind: "node"; id: string; time: Time; step?: number }
   | { kind: "time"; time: Time };

@@ -10,6 +10,7 @@ use super::{
     charts,
     evidence::{Focus, missing_values},
     headline::headline,
+    history_time,
     message_rows::Delivery,
     messages::{self, Collector},
     micros, operations, steps, story, text, window,
@@ -84,6 +85,8 @@ pub struct ReportData {
     pub concurrency: usize,
     /// When the run ended.
     pub end: i64,
+    /// When the recovery began, if it is the run of a trace.
+    pub recovery: Option<i64>,
     /// When it failed, if that is known.
     pub focus: Option<i64>,
     /// The indices of the operations that the explanation names, in order; the last one shows the failure.
@@ -241,6 +244,7 @@ impl ReportData {
             nodes: run.schedule.nodes.clone(),
             concurrency: run.schedule.concurrency,
             end: end(run),
+            recovery: run.recovery_start.map(|time| history_time(time, run.history_start)),
             focus: focus.time.map(micros),
             missing_values: missing.collect(),
             operations: operations::around(run, &focus.evidence.operations),
@@ -324,9 +328,9 @@ fn end(run: &Run) -> i64 {
 
 fn faults(run: &Run) -> Vec<FaultWindow> {
     let windows = |FaultWindows { effect, windows }: FaultWindows| {
-        let (what, node, stops) = (effect.to_string(), effect.node().map(str::to_owned), stops(&effect));
+        let (node, stops) = (effect.node().map(str::to_owned), stops(&effect));
         windows.into_iter().map(move |(start, end)| FaultWindow {
-            what: what.clone(),
+            what: description(&effect, (start, end)),
             node: node.clone(),
             start: micros(start),
             end: end.map(micros),
@@ -372,6 +376,16 @@ fn faults(run: &Run) -> Vec<FaultWindow> {
     }));
     faults.compact_sort_by_key(|fault| fault.start);
     faults
+}
+
+/// Describes what a fault did from its start to its end, which are in ns.
+pub(super) fn description(effect: &Effect, (start, end): (u64, Option<u64>)) -> String {
+    match effect {
+        Effect::Killed(node) if end.map(micros) == Some(micros(start)) => {
+            format!("{node} was killed and restarted")
+        }
+        _ => effect.to_string(),
+    }
 }
 
 fn stops(effect: &Effect) -> Option<StoppedMessages> {

@@ -2,8 +2,8 @@
 
 use crate::harness::{checker::format, record::Run};
 
-/// What fits beside the verdict, in characters.
-const MAX_CHARS: usize = 110;
+/// What fits into the two lines beside the verdict, in characters.
+const MAX_CHARS: usize = 200;
 
 /// Returns the headline of a run: that of its first problem, or the checker's own words for its finding, if it has some.
 pub(super) fn headline(run: &Run, of_checker: Option<String>) -> String {

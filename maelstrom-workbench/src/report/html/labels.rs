@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::ReportData;
+use super::{ReportData, data::description};
 use crate::{
     base::history::OperationError,
     harness::{
@@ -12,6 +12,9 @@ use crate::{
         record::{Run, WarningKind},
     },
 };
+
+/// The words by which a diagnosis warns that it has shrunk a run with another seed.
+const OF_OTHER_RUN: &str = "shrunk from another run";
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Labels {
@@ -22,6 +25,7 @@ pub(super) struct Labels {
     /// The explanations that add only a time to the headline.
     same_as_headline: BTreeSet<String>,
     does_not_repeat: bool,
+    is_of_other_run: bool,
     failed_nodes: Vec<String>,
 }
 
@@ -50,6 +54,7 @@ impl Labels {
             errors: error_names(run),
             same_as_headline: same_as_headline(run, &data.headline),
             does_not_repeat: run.warning(WarningKind::DoesNotRepeat).is_some(),
+            is_of_other_run: run.warnings.iter().any(|warning| warning.contains(OF_OTHER_RUN)),
             failed_nodes: failed_nodes(run),
         };
 
@@ -70,10 +75,10 @@ fn fault_labels(run: &Run) -> BTreeMap<String, FaultLabel> {
     let mut labels = BTreeMap::new();
 
     for fault in run.fault_windows() {
-        labels.insert(
-            fault.effect.to_string(),
-            FaultLabel { kind: Shape::Window, label: fault.effect.label() },
-        );
+        for window in fault.windows {
+            let label = FaultLabel { kind: Shape::Window, label: fault.effect.label() };
+            labels.insert(description(&fault.effect, window), label);
+        }
     }
     for crash in &run.faults.crashes {
         let label = FaultLabel { kind: Shape::Window, label: "crashed".to_owned() };

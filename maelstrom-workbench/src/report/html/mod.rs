@@ -42,6 +42,7 @@ pub(crate) use charts::latency_quantiles;
 pub use data::{ReportData, RunInfo};
 pub(crate) use figures::history_figure;
 pub use page::ReportPage;
+pub(crate) use page::with_link_to_shrunk;
 use text::escape_html;
 
 pub use self::{

@@ -10,6 +10,7 @@ use serde::Serialize;
 use super::{
     Controls, LogFiles, ReportData, RunInfo, escape_html,
     evidence::Focus,
+    history_time,
     labels::Labels,
     menu::Menu,
     recorded_faults, scripts,
@@ -54,6 +55,8 @@ pub struct ReportPage {
     client_names: BTreeMap<u64, String>,
     bytes: Option<StoredBytes>,
     log_files: LogFiles,
+    /// By how much the times that simulated nodes have in those files are ahead of the page's, in µs.
+    log_lead: i64,
     /// Set in the step debugger.
     menu: Option<Menu>,
     /// Set if it shows a history alone.
@@ -73,6 +76,12 @@ pub struct HistoryOrigin {
 pub fn with_assumptions(mut page: ReportPage, assumptions: &[String]) -> ReportPage {
     page.data.warnings.splice(..0, assumptions.iter().map(|text| format!("assumed: {text}")));
     page
+}
+
+/// Returns the HTML of a run's page, with a link to the page of the run that it was shrunk to.
+pub(crate) fn with_link_to_shrunk(html: &str, address: &str) -> String {
+    let link = format!(r#"<a id="to-shrunk" href="{}">"#, escape_html(address));
+    html.replacen(r#"<a id="to-shrunk" hidden>"#, &link, 1)
 }
 
 impl LogFiles {
@@ -102,6 +111,11 @@ impl ReportPage {
             labels: Labels::of(run, &data),
             client_names: client_names(&run.history).clone(),
             bytes: run.counted_bytes().map(StoredBytes::from),
+            log_lead: if data.info.is_simulated {
+                history_time(run.history_start, Duration::ZERO)
+            } else {
+                0
+            },
             ..Self::of_data(data)
         }
     }
@@ -117,6 +131,7 @@ impl ReportPage {
             client_names: BTreeMap::new(),
             bytes: None,
             log_files: LogFiles::default(),
+            log_lead: 0,
             menu,
             file: None,
         }

@@ -35,7 +35,7 @@ use crate::{
         checker::Verdict,
         record::{Problem, ProblemKind, Run},
     },
-    report::html::{LogFiles, ReportData, ReportPage, RunInfo, history_figure},
+    report::html::{LogFiles, ReportData, ReportPage, RunInfo, history_figure, with_link_to_shrunk},
 };
 
 /// The folder of the first run, in that of a rerun which is shown instead.
@@ -161,7 +161,8 @@ impl Store {
     pub fn shrunk(&self) -> io::Result<(Self, String)> {
         let store = Self { folder: self.folder.join(SHRUNK), report: "../report.html", _lock: None, ..*self };
         fs::create_dir_all(store.node_logs())?;
-        fs::copy(self.report(), self.folder.join(WHOLE_REPORT))?;
+        let whole = fs::read_to_string(self.report())?;
+        fs::write(self.folder.join(WHOLE_REPORT), with_link_to_shrunk(&whole, REPORT))?;
         Ok((store, WHOLE_REPORT.to_owned()))
     }
 

@@ -176,6 +176,13 @@ fn messages_near_a_failure_have_their_whole_bodies() {
 }
 
 #[test]
+fn only_a_node_that_restarts_later_has_stayed_down() {
+    let faults = failure(silent_after_restarts()).faults;
+    let told: Vec<_> = faults.iter().map(|fault| &fault.what).collect();
+    assert_eq!(told, ["n3 was killed and restarted", "n1 was killed and stayed down"]);
+}
+
+#[test]
 fn faults_of_a_single_node_have_its_name() {
     let nemeses = [Nemesis::kills(), Nemesis::pauses(), Nemesis::partitions()];
     let run = Simulation::<SendsOnce>::new(Broadcast)

@@ -7,7 +7,7 @@ import { make } from "./dom.js";
 import { filter } from "./filter.js";
 import { clock, cut, duration, plural } from "./format.js";
 import { messages } from "./messages.js";
-import { abridged, shownValues } from "./shown_values.js";
+import { abridged, compact, shownValues } from "./shown_values.js";
 import { statusLabel } from "./statuses.js";
 
 /** @import { NodeEvent } from "./change_events.js" */
@@ -34,12 +34,16 @@ const line = (className, ...content) => make("span", { className: `line ${classN
 /** @param {(Node | string)[]} content */
 const dim = (...content) => make("span", { className: "dim" }, ...content);
 
-/** @param {NodeEvent} event */
-export function linesOf(event) {
+/**
+ * @param {NodeEvent} event
+ * @param {number} rowTime
+ */
+export function linesOf(event, rowTime) {
   const { k, timer, changes, status, repeats, isStopped, isFailing } = event;
+  const when = clock(event.time) === clock(rowTime) ? [] : [dim(` at ${clock(event.time)}`)];
   if (isStopped) {
     const receiver = messages.word("dest", k) === event.node ? [] : [dim(` to ${messages.word("dest", k)}`)];
-    return [line("", make("b", { className: "lost" }, `✕ ${messages.end(k)}: `), ...received(k), ...receiver)];
+    return [line("", make("b", { className: "lost" }, `✕ ${messages.end(k)}: `), ...received(k), ...receiver, ...when)];
   }
 
   // A plain acknowledgement says nothing beside a change.
@@ -50,7 +54,7 @@ export function linesOf(event) {
     .map((reply) => line("", ...sent(reply, event)));
 
   return [
-    line("", ...(repeats ? summaryOf(repeats) : k < 0 ? [dim(timer)] : [...received(k), ...lateness(event)])),
+    line("", ...(repeats ? summaryOf(repeats) : k < 0 ? [dim(timer)] : [...received(k), ...lateness(event)]), ...when),
     ...limited(changes.map(changeLine), isFailing ? 2 * MAX_CHANGES : MAX_CHANGES),
     ...(event.undone?.length ? [line("dim", `changed, and changed back: ${event.undone.join(", ")}`)] : []),
     ...(status === undefined ? [] : [line("", statusLabel(status))]),
@@ -127,6 +131,20 @@ function changeLine(change) {
   if (before === undefined) return line("change", name, make("ins", {}, `+ ${after}`));
   if (after === undefined) return line("change", name, make("del", {}, `− ${before}`));
   return line("change", name, make("del", {}, before), " → ", make("ins", {}, after));
+}
+
+/**
+ * Returns the first change, status or timer of a step that has a text, also if its cell has no room for that.
+ * @param {NodeEvent} event
+ * @param {string} text in lower case
+ */
+export function lineWith({ k, timer, changes, status }, text) {
+  const has = (/** @type {string} */ it) => it.toLowerCase().includes(text);
+  const isFound = (/** @type {Difference} */ { path, before = "", after = "" }) =>
+    [before, after].flatMap((value) => [value, compact(value)]).some((value) => has(`${path}: ${value}`));
+
+  const change = changes.find(isFound);
+  return change ? changeLine(change).textContent : [status ?? "", k < 0 ? timer : ""].find(has);
 }
 
 /**

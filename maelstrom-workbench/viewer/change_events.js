@@ -24,6 +24,7 @@ const MAX_SYNC = 20_000;
 /**
  * A step of a node, several folded steps, or a message that did not reach the node.
  * @typedef {object} NodeEvent
+ * @property {number} key the position of its step, or a negative number for a stopped message
  * @property {number} time
  * @property {string} node
  * @property {number} k the position of its message, or -1
@@ -39,7 +40,7 @@ const MAX_SYNC = 20_000;
  * @property {string[]} [undone] the fields that those have changed, with no net change
  */
 
-/** Returns all events in the order of time, without those of the set-up. */
+/** Returns all events in the order of time. */
 export function allEvents() {
   const events = [...steps(), ...stoppedMessages()].sort((a, b) => a.time - b.time);
 
@@ -62,11 +63,11 @@ function steps() {
     last.set(position, texts[text]);
 
     const k = messages.at(id);
-    if (time < 0 || (k >= 0 && filter.isFolded(k) && !isRestart(k))) return [];
+    if (time < 0) return [];
 
     const timer = plain(timers.get(number) ?? (id < 0 ? "a timer" : "a message"));
     const changes = states[0] === undefined ? [] : differences(states[0], states[1]);
-    return [{ time, node: report.nodes[position], k, timer, states, changes, replies: [] }];
+    return [{ key: number, time, node: report.nodes[position], k, timer, states, changes, replies: [] }];
   });
 }
 
@@ -83,7 +84,7 @@ function stoppedMessages() {
   return messages
     .where((k) => messages.isStopped(k) && nodeOf(k) !== "" && messages.arrival(k) >= start)
     .map((k) => {
-      const event = { time: messages.arrival(k), node: nodeOf(k), k, timer: "" };
+      const event = { key: -1 - k, time: messages.arrival(k), node: nodeOf(k), k, timer: "" };
       return { ...event, states: [], changes: [], replies: [], isStopped: true };
     });
 }
@@ -116,12 +117,14 @@ function addReplies(events) {
     const ofMessage = byMessage.get(handled[k]);
     const step = ofMessage?.node === sender && ofMessage.time === sent[k] ? ofMessage : stepAt(sender, sent[k]);
 
-    // A reply that waits for a sync is sent in a step of its own, shortly after its change.
+    // A reply that waits for a sync is sent in a step of its own, shortly after its request has made a change.
     const change = changeAt(sender, sent[k]);
-    const isSync = step && step.k < 0 && change && sent[k] - change.time <= MAX_SYNC;
+    const isAsked = change && change.k >= 0 && id[change.k] === answers[k] && sent[k] - change.time <= MAX_SYNC;
 
-    // States may have been recorded for only a part of the run.
-    if (step && sent[k] - step.time <= MAX_SYNC) (isSync ? change : step).replies.push(k);
+    // States may have been recorded for only a part of the run. Both times were rounded to µs.
+    const isThen = step && sent[k] - step.time <= 1;
+    if (isAsked && (!isThen || step.k < 0)) change.replies.push(k);
+    else if (isThen) step.replies.push(k);
   }
 }
 
@@ -176,20 +179,31 @@ function markFailure(events) {
 /**
  * Returns the events that the table has, and those that are left out since they changed nothing.
  * @param {NodeEvent[]} all
- * @param {boolean} foldsRepeats
+ * @param {(event: NodeEvent) => boolean} mayFold
  */
-export function shownEvents(all, foldsRepeats) {
-  const visible = all.filter(isVisible).map((event) => ({ ...event, changes: withoutHidden(event.changes) }));
-  const kept = new Set(worthShowing(visible.filter(isQuiet)));
-  const events = visible.filter((event) => !isQuiet(event) || kept.has(event));
+export function shownEvents(all, mayFold) {
+  const changed = all.map(withVisibleChanges);
+  const quiet = changed.filter((event) => isVisible(event) && isQuiet(event));
+  const kept = new Set(worthShowing(quiet));
+  const events = changed.filter((event) => !isQuiet(event) || kept.has(event));
+  const visible = events.filter(isVisible);
 
-  const leftOut = visible.filter((event) => isQuiet(event) && !kept.has(event));
-  return { events: foldsRepeats && events.length > MAX_UNFOLDED ? folded(events) : events, leftOut };
+  // A node's first state is not the result of a known change.
+  const leftOut = quiet.filter((event) => !kept.has(event) && (event.isStopped || event.states[0] !== undefined));
+  return { events: visible.length > MAX_UNFOLDED ? folded(events, mayFold) : visible, leftOut };
 }
 
 /** @param {NodeEvent} event */
-const isVisible = ({ node, k }) =>
-  !filter.hiddenNodes.has(node) && (k < 0 || !filter.hidden.has(filter.types[filter.typeOf[k]].name));
+export const isVisible = (event) =>
+  !filter.hiddenNodes.has(event.node) &&
+  !isSetUp(event) &&
+  (event.k < 0 || !filter.hidden.has(filter.types[filter.typeOf[event.k]].name));
+
+/** @param {NodeEvent} event */
+export const isSetUp = ({ k, isStopped }) => k >= 0 && !isStopped && filter.isFolded(k) && !isRestart(k);
+
+/** @param {NodeEvent} event */
+export const withVisibleChanges = (event) => ({ ...event, changes: withoutHidden(event.changes) });
 
 /** @param {Difference[]} changes */
 const withoutHidden = (changes) => changes.filter((change) => !filter.hiddenFields.has(fieldOf(change)));
@@ -228,14 +242,15 @@ const isFromService = (k) => !messages.hasClient(k) && !report.nodes.includes(me
 
 /**
  * Folds the repeated steps that a node makes between two others, and between two faults, into one, with their net changes.
- * @param {NodeEvent[]} events
+ * @param {NodeEvent[]} events with the hidden ones, whose changes no fold may take for its own
+ * @param {(event: NodeEvent) => boolean} mayFold
  */
-function folded(events) {
+function folded(events, mayFold) {
   const patternOf = (/** @type {NodeEvent} */ { k, timer, changes }) =>
     JSON.stringify([k < 0 ? timer : messages.word("kind", k), changes.map(({ path }) => path)]);
   const patterns = Map.groupBy(events, (event) => event.node + patternOf(event));
   const isRepeat = (/** @type {NodeEvent} */ event) =>
-    !standsOut(event) && (patterns.get(event.node + patternOf(event))?.length ?? 0) >= MIN_REPEATS;
+    mayFold(event) && !standsOut(event) && (patterns.get(event.node + patternOf(event))?.length ?? 0) >= MIN_REPEATS;
 
   /** @type {NodeEvent[][]} */
   const groups = [];
@@ -243,12 +258,18 @@ function folded(events) {
   const open = new Map();
 
   const bounds = faultsWithRows().flatMap(({ start, end }) => [start, end ?? start]);
+  bounds.push(report.recovery ?? Infinity);
   bounds.sort((a, b) => b - a);
 
   for (const event of events) {
     while ((bounds.at(-1) ?? Infinity) <= event.time) {
       bounds.pop();
       open.clear();
+    }
+
+    if (!isVisible(event)) {
+      if (event.changes.length) open.delete(event.node);
+      continue;
     }
 
     const repeats = isRepeat(event) && open.get(event.node);

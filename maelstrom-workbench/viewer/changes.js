@@ -1,9 +1,18 @@
 // The table of changes, on which a failure opens: a column for each node, and a row for each step that changed something.
 
-import { finalLines, linesOf, waitingLines } from "./change_cells.js";
-import { allEvents, faultsWithRows, shownEvents, timeOfFailure } from "./change_events.js";
+import { finalLines, linesOf, lineWith, waitingLines } from "./change_cells.js";
+import {
+  allEvents,
+  faultsWithRows,
+  isSetUp,
+  isVisible,
+  shownEvents,
+  timeOfFailure,
+  withVisibleChanges,
+} from "./change_events.js";
+import { buttons, goTo, keyOf, moveFocus, placeOf, setStop } from "./change_places.js";
 import { fieldOf } from "./differences.js";
-import { by, make, prose } from "./dom.js";
+import { by, make, mark, prose } from "./dom.js";
 import { filter } from "./filter.js";
 import { clock, cut, plural, withoutEscapes } from "./format.js";
 import { messages } from "./messages.js";
@@ -11,14 +20,15 @@ import { isDown, labelOf, report } from "./report.js";
 import { selection } from "./selection.js";
 
 /** @import { NodeEvent } from "./change_events.js" */
-/** @import { Fault, Selected } from "./types.js" */
+/** @import { Place } from "./change_places.js" */
+/** @import { Fault } from "./types.js" */
 
 /** The number of rows that are shown at first, and that each click on "earlier rows" adds. */
 const ROWS_AT_ONCE = 300;
+/** The number of rows that there are at least above the reader's place. */
+const ROWS_ABOVE = 30;
 /** The time within which steps of different nodes may share a row, in µs. */
 const SHARED_TIME = 20_000;
-/** The number of columns up to which the panel fits beside the table. */
-const MAX_BESIDE_PANEL = 3;
 /** The length of the failure's text, and the number of fields that can be hidden. */
 const MAX_FAILURE = 400;
 const MAX_FIELDS = 60;
@@ -38,8 +48,15 @@ export class Changes {
     /** @type {string[]} Those that change in any step. */
     this.fields = [];
     this.foldsRepeats = true;
+    /** @type {Set<number>} The keys of the steps that the reader has unfolded. */
+    this.unfolded = new Set();
     this.maxRows = ROWS_AT_ONCE;
-    this.isBuilt = false;
+    this.isOpen = false;
+    this.isStale = true;
+    /** @type {Place | undefined} Where the reader has left the table. */
+    this.place = undefined;
+    /** The text that is searched, and the keys of the steps that have it. */
+    this.found = { text: "", keys: new Set() };
 
     /** @type {Map<string, string>} The last state of each node. */
     this.states = new Map(
@@ -47,24 +64,41 @@ export class Changes {
     );
     this.nodes = report.nodes.filter((node) => this.states.has(node));
 
-    filter.listeners.push(() => this.isBuilt && this.fill());
+    filter.listeners.push(() => {
+      this.isStale = true;
+      if (this.isOpen) this.fill(placeOf());
+    });
     by("changes").addEventListener("keydown", moveFocus);
+    by("changes").addEventListener("focusin", ({ target }) => target instanceof HTMLButtonElement && setStop(target));
   }
 
-  get leavesRoomForPanel() {
-    return this.nodes.length <= MAX_BESIDE_PANEL;
-  }
+  /** Compares the states when that is first needed, since it takes time. */
+  read() {
+    if (this.events.length) return;
 
-  /** Builds the table when it is first shown, since comparing states takes time. */
-  show() {
-    if (this.isBuilt) return;
-
-    this.isBuilt = true;
     this.events = allEvents();
-    this.fields = [...new Set(this.events.flatMap(({ changes }) => changes.map(fieldOf)))];
-    this.addSwitches();
-    this.fill();
-    this.scrollToFailure();
+    const changes = this.events.flatMap((event) => (isSetUp(event) ? [] : event.changes));
+    this.fields = [...new Set(changes.map(fieldOf))];
+  }
+
+  /** Shows the table where it was left, or at first at the failure. */
+  show() {
+    if (this.isOpen) return;
+    this.isOpen = true;
+
+    const isFirst = !by("changes").firstChild;
+    this.read();
+    if (isFirst) this.addSwitches();
+
+    if (this.isStale) this.fill(this.place);
+    else if (this.place) goTo(this.place);
+    if (isFirst) this.scrollToFailure();
+  }
+
+  /** Notes the reader's place, which a hidden element does not keep. */
+  leave() {
+    if (this.isOpen) this.place = placeOf();
+    this.isOpen = false;
   }
 
   /** Shows the end of the table, unless the failure is then out of view. */
@@ -73,9 +107,70 @@ export class Changes {
     frame.scrollTop = frame.scrollHeight;
 
     const failure = frame.querySelector(".failing") ?? frame.querySelector(".failure");
-    const { top, height } = frame.getBoundingClientRect();
-    const above = top + height / 2 - (failure?.getBoundingClientRect().top ?? Infinity);
-    frame.scrollTop -= Math.max(above, 0);
+    if (!failure) return;
+
+    const [outer, inner] = [frame, failure].map((it) => it.getBoundingClientRect());
+    frame.scrollTop -= Math.max(outer.top + outer.height / 2 - inner.top, 0);
+    if (failure.matches(".failing")) frame.scrollLeft += Math.max(inner.right - outer.left - frame.clientWidth, 0);
+  }
+
+  /**
+   * Marks a text in the table. Returns the steps that have it in a change, a status or a timer.
+   * @param {string} text in lower case
+   */
+  find(text) {
+    if (text) this.read();
+    const steps = (text ? this.events : []).filter(isVisible).flatMap((event) => {
+      const line = lineWith(withVisibleChanges(event), text);
+      return line ? [{ event, line }] : [];
+    });
+
+    this.found = { text, keys: new Set(steps.map(({ event }) => event.key)) };
+    this.markFound();
+    return steps;
+  }
+
+  /**
+   * Returns the nodes whose last states have a text, which may be in a field that never changes.
+   * @param {string} text in lower case
+   */
+  lastStatesWith(text) {
+    return this.nodes.filter((node) => this.states.get(node)?.toLowerCase().includes(text));
+  }
+
+  markFound() {
+    const { text, keys } = this.found;
+    for (const line of by("changes").querySelectorAll(".line, .fault, .phase, .failure")) mark(line, text);
+
+    for (const button of buttons()) {
+      const isFound = keyOf.get(button)?.steps.some((key) => keys.has(key));
+      button.classList.toggle("found", isFound || button.querySelector("mark") !== null);
+    }
+  }
+
+  /**
+   * Unfolds a step, and moves the view and the focus to it.
+   * @param {NodeEvent} event
+   */
+  reveal({ key, time }) {
+    this.unfolded.add(key);
+    this.fill({ steps: [key], time, top: by("changes").clientHeight / 3, hasFocus: true });
+  }
+
+  /**
+   * Unfolds repeated steps, or finds a single one in the diagram.
+   * @param {NodeEvent} event
+   */
+  open({ key, node, k, time, isStopped, repeats }) {
+    if (repeats) {
+      for (const step of repeats) this.unfolded.add(step.key);
+      return this.fill(placeOf());
+    }
+
+    const step = isStopped ? {} : { step: key };
+    selection.select(
+      k < 0 ? { kind: "node", id: node, time, ...step } : { kind: "message", id: messages.all.id[k], ...step },
+    );
   }
 
   addSwitches() {
@@ -93,39 +188,45 @@ export class Changes {
 
     by("fold").addEventListener("change", () => {
       this.foldsRepeats = !this.foldsRepeats;
-      this.fill();
+      this.unfolded.clear();
+      this.fill(placeOf());
     });
   }
 
-  fill() {
+  /** @param {Place | undefined} place what is to stay in view */
+  fill(place) {
+    this.isStale = false;
     const nodes = this.nodes.filter((node) => !filter.hiddenNodes.has(node));
-    const { events, leftOut } = shownEvents(this.events, this.foldsRepeats);
+    const { events, leftOut } = shownEvents(this.events, ({ key }) => this.foldsRepeats && !this.unfolded.has(key));
     const rows = rowsOf(events);
 
     // The last rows are those up to the failure, however much follows it.
     const failure = rows.findIndex(({ className }) => className === "failure");
-    const first = Math.max((failure < 0 ? rows.length : failure) - this.maxRows, 0);
-    const body = rows.slice(first).map((row) => rowElement(row, nodes));
-    if (first) body.unshift(this.earlierRows(first, nodes));
+    const end = failure < 0 ? rows.length : failure;
+    const ofPlace = place ? rows.findLastIndex(({ time }) => time <= place.time) : end;
+    const first = Math.max(Math.min(end - this.maxRows, ofPlace - ROWS_ABOVE), 0);
+    const body = rows.slice(first).map((row) => rowElement(row, nodes, (event) => this.open(event)));
+    if (first) body.unshift(this.earlierRows(first, end - first, nodes));
 
     const head = make("tr", {}, make("td"), ...nodes.map((node) => make("th", { scope: "col" }, node)));
     const parts = [make("thead", {}, head), make("tbody", {}, ...body), make("tfoot", {}, ...this.lastRows(nodes))];
     by("changes").replaceChildren(make("table", { style: `--columns: ${nodes.length}` }, ...parts));
     by("changes-note").textContent = noteOf(leftOut);
 
-    // The table is one stop for the Tab key, and the arrow keys move within it.
-    const start = by("changes").querySelector(".failing") ?? [...by("changes").querySelectorAll("button")].at(-1);
-    if (start instanceof HTMLElement) start.tabIndex = 0;
+    this.markFound();
+    setStop(by("changes").querySelector("button.failing") ?? buttons().at(-1));
+    if (place) goTo(place);
   }
 
   /**
    * @param {number} count
+   * @param {number} shown the number of rows between them and the failure
    * @param {string[]} nodes
    */
-  earlierRows(count, nodes) {
+  earlierRows(count, shown, nodes) {
     const onclick = () => {
-      this.maxRows += ROWS_AT_ONCE;
-      this.fill();
+      this.maxRows = shown + ROWS_AT_ONCE;
+      this.fill(undefined);
       by("changes").querySelector("button")?.focus();
     };
 
@@ -152,7 +253,7 @@ export class Changes {
     const finals = finalLines(states, this.fields).map((lines, k) => [...absenceOf(nodes[k], until), ...lines]);
 
     return [
-      ...(inboxes.some((lines) => lines.length) ? [row("never arrived", inboxes)] : []),
+      ...(inboxes.some((lines) => lines.length) ? [row("still in flight", inboxes)] : []),
       row(endsEarly() ? `at ${clock(until)}` : "at the end", finals),
     ];
   }
@@ -234,7 +335,7 @@ function rowsOf(events) {
   /** @type {Row[]} */
   const rows = [];
 
-  for (const row of [...faultRows(), ...singles, ...failureRows()].sort((a, b) => a.time - b.time)) {
+  for (const row of [...faultRows(), ...recoveryRows(), ...singles, ...failureRows()].sort((a, b) => a.time - b.time)) {
     const [event] = row.events.values();
     const last = rows.at(-1);
 
@@ -266,6 +367,12 @@ function faultRows() {
 }
 
 /** @returns {Row[]} */
+function recoveryRows() {
+  const text = "the recovery begins: no more faults, and messages arrive at once";
+  return report.recovery === null ? [] : [{ time: report.recovery, events: new Map(), text, className: "phase" }];
+}
+
+/** @returns {Row[]} */
 function failureRows() {
   if (report.verdict !== "invalid") return [];
 
@@ -278,43 +385,39 @@ function failureRows() {
 /**
  * @param {Row} row
  * @param {string[]} nodes
+ * @param {(event: NodeEvent) => void} open
  */
-function rowElement({ time, events, text, className = "" }, nodes) {
+function rowElement({ time, events, text, className = "" }, nodes, open) {
   const when = make("th", { scope: "row" }, clock(time));
   if (text !== undefined) {
-    const button = buttonTo({ kind: "time", time }, className, prose(text));
+    const button = buttonOf(className, () => selection.select({ kind: "time", time }), prose(text));
+    keyOf.set(button, { steps: [], time, text });
     return make("tr", {}, when, make("td", { colSpan: nodes.length }, button));
   }
 
   const cellOf = (/** @type {NodeEvent} */ event) => {
-    const { node, k, time, isStopped, isFailing } = event;
-    /** @type {Selected} */
-    const item = isStopped ? { kind: "message", id: messages.all.id[k] } : { kind: "node", id: node, time };
-    return buttonTo(item, isFailing ? "step failing" : isStopped ? "stopped" : "step", linesOf(event));
+    const className = event.isFailing ? "step failing" : event.isStopped ? "stopped" : "step";
+    const button = buttonOf(className, () => open(event), linesOf(event, time));
+    keyOf.set(button, { steps: (event.repeats ?? [event]).map(({ key }) => key), time: event.time });
+    return button;
   };
   const cells = nodes.map((node) => events.get(node)).map((event) => make("td", {}, ...(event ? [cellOf(event)] : [])));
   return make("tr", {}, when, ...cells);
 }
 
 /**
- * @param {Selected} item
  * @param {string} className
+ * @param {() => void} act
  * @param {(Node | string)[]} content
  */
-const buttonTo = (item, className, content) =>
-  make("button", { type: "button", className, tabIndex: -1, onclick: () => selection.select(item) }, ...content);
+function buttonOf(className, act, content) {
+  // Not every browser gives a button the focus when it is clicked.
+  const onclick = () => {
+    button.focus({ preventScroll: true });
+    setStop(button);
+    act();
+  };
 
-/** @param {KeyboardEvent} event */
-function moveFocus(event) {
-  const buttons = [...by("changes").querySelectorAll("button")];
-  const from = buttons.indexOf(/** @type {HTMLButtonElement} */ (event.target));
-  const places = { ArrowUp: from - 1, ArrowDown: from + 1, Home: 0, End: buttons.length - 1 };
-
-  const next = buttons[/** @type {Record<string, number>} */ (places)[event.key]];
-  if (!next || from < 0) return;
-
-  event.preventDefault();
-  buttons[from].tabIndex = -1;
-  next.tabIndex = 0;
-  next.focus();
+  const button = make("button", { type: "button", className, tabIndex: -1, onclick }, ...content);
+  return button;
 }

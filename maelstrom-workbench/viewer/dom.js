@@ -59,6 +59,37 @@ export function table(heads, rows) {
   );
 }
 
+/**
+ * Marks a text wherever an element has it, in place of earlier marks. It may span several elements.
+ * @param {Element} element
+ * @param {string} text in lower case
+ */
+export function mark(element, text) {
+  for (const old of element.querySelectorAll("mark")) old.replaceWith(...old.childNodes);
+  const all = (element.textContent ?? "").toLowerCase();
+  if (!text || !all.includes(text)) return;
+
+  element.normalize();
+  const walker = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
+  const nodes = [];
+  while (walker.nextNode()) nodes.push(/** @type {Text} */ (walker.currentNode));
+
+  const starts = [...all.matchAll(new RegExp(RegExp.escape(text), "g"))].map(({ index }) => index).reverse();
+  let offset = 0;
+  for (const node of nodes) {
+    const { length } = node;
+    for (const start of starts) {
+      const [from, to] = [Math.max(start - offset, 0), Math.min(start + text.length - offset, length)];
+      if (from >= to) continue;
+
+      const found = node.splitText(from);
+      found.splitText(to - from);
+      found.replaceWith(make("mark", {}, found.data));
+    }
+    offset += length;
+  }
+}
+
 /** @param {string} text */
 export const heading = (text) => make("h2", {}, text);
 

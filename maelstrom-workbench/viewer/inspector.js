@@ -113,16 +113,27 @@ function turningPoint() {
   return [heading("Turning point"), make("p", {}, ...prose(whole + report.turning_point)), canvas];
 }
 
+/**
+ * Counts the operations with an outcome. The page may have only some of them, but its charts count all.
+ * @param {string} outcome
+ */
+function countOf(outcome) {
+  const rates = report.charts.rate.filter((line) => line.outcome === outcome).flatMap((line) => line.per_s);
+  return Math.round((rates.reduce((sum, rate) => sum + rate, 0) * report.charts.bucket) / 1e6);
+}
+
 function summary() {
-  // The page may have only some of the operations, but its charts count all.
-  const rates = report.charts.rate.filter((line) => line.outcome === "ok").flatMap((line) => line.per_s);
-  const successful = Math.round((rates.reduce((sum, rate) => sum + rate, 0) * report.charts.bucket) / 1e6);
+  const [successful, failed, unknown] = ["ok", "fail", "info"].map(countOf);
+  const open = report.operation_count - successful - failed - unknown;
+  const rest = Object.entries({ failed, unknown, "still open": open }).filter(([, count]) => count > 0);
+  const others = rest.map(([outcome, count]) => `, ${count.toLocaleString("en")} ${outcome}`).join("");
+
   const { messages_per_operation: perOperation, messages: all, propagation } = report;
   const reached = propagation?.all.find(([quantile]) => quantile === 0.5);
   const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
   const bytes = report.bytes?.["per-op"];
   return [
-    `${plural(successful, "operation")} of ${report.operation_count.toLocaleString("en")} successful`,
+    `${plural(successful, "operation")} of ${report.operation_count.toLocaleString("en")} successful${others}`,
     ...(report.file ? [] : [plural(all.total, "message") + rate]),
     ...(bytes ? [`${bytes.toFixed(0)} bytes between nodes for each operation`] : []),
     ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),
@@ -260,13 +271,17 @@ function nodeDetails(name, at) {
  */
 function stateAt(name, at) {
   if (!report.nodes.includes(name)) return [];
-  const [previous, last, next] = stepsAt(name, at);
+  const [previous, last, next] = stepsAt(
+    name,
+    at,
+    selection.item && "step" in selection.item ? selection.item.step : undefined,
+  );
   const { steps } = report.states;
   if (last < 0) return selection.item?.kind === "node" ? [noStates()] : [];
   const [time, , message] = steps[last];
   const k = messages.at(message);
   const go = (/** @type {string} */ text, /** @type {number} */ step) => {
-    const onclick = () => selection.select({ kind: "node", id: name, time: steps[step][0] });
+    const onclick = () => selection.select({ kind: "node", id: name, time: steps[step][0], step });
     return make("button", { type: "button", disabled: step < 0, onclick }, text);
   };
   return [

@@ -41,19 +41,23 @@ function header() {
   by("run").textContent = info.workload + origin;
   if (info.shrunk) {
     const { left, original } = info.shrunk;
-    const whole = info.whole_run ? [" of ", make("a", { href: info.whole_run }, "the original run")] : [];
-    by("run").append(`; shrunk to ${left.operations} of ${plural(original.operations, "operation")}`, ...whole);
+    const whole = info.whole_run ? make("a", { href: info.whole_run }, "the original run") : "the original run";
+    const all = plural(original.operations, "operation");
+    const origin = report.labels.is_of_other_run
+      ? ["; shrunk from another run, which fails like ", whole, ` with its ${all}`]
+      : [`; shrunk to ${left.operations} of ${all} of `, whole];
+    by("run").append(...origin);
   }
   if (report.labels.does_not_repeat) {
     by("run").append("; this run does not repeat: see the warnings");
   }
   if (!info.reproduce) return;
-  by("reproduce").textContent = info.reproduce;
+  // A sentence begins with its code. In a command, backticks are part of an argument.
+  const reproduce = info.reproduce.startsWith("`") ? plain(info.reproduce) : info.reproduce;
+  by("reproduce").textContent = reproduce;
   by("to-reproduce").hidden = false;
   by("copy").addEventListener("click", async () => {
-    await navigator.clipboard
-      .writeText(info.reproduce ?? "")
-      .catch(() => getSelection()?.selectAllChildren(by("reproduce")));
+    await navigator.clipboard.writeText(reproduce).catch(() => getSelection()?.selectAllChildren(by("reproduce")));
     by("copy").textContent = "copied";
   });
 }
@@ -82,6 +86,8 @@ const tabName = (tab) => tab.dataset.tab ?? "";
 function showTab(changes) {
   // Charts are about the times between the steps, too.
   time.mayFold = selection.tab === "diagram";
+  const isOnChanges = selection.tab === "changes";
+  if (!isOnChanges) changes?.leave();
 
   for (const tab of tabs) {
     const isOpen = tabName(tab) === selection.tab;
@@ -90,14 +96,12 @@ function showTab(changes) {
     by(`tab-${tabName(tab)}`).hidden = !isOpen;
   }
 
-  const isOnChanges = selection.tab === "changes";
-  const hasDetails = selection.item || inputOf("search").value;
-  by("inspector").hidden = isOnChanges && !hasDetails && !changes?.leavesRoomForPanel;
   document.body.classList.toggle("on-changes", isOnChanges);
   if (isOnChanges) changes?.show();
 }
 
-function controls() {
+/** @param {Changes | null} changes */
+function controls(changes) {
   for (const tab of tabs) tab.addEventListener("click", () => selection.open(tabName(tab)));
   by("tabs").addEventListener("keydown", (event) => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
@@ -120,12 +124,16 @@ function controls() {
     selection.select(null);
     showStory();
   });
-  inputOf("search").addEventListener("input", search);
+  inputOf("search").addEventListener("input", () => search(changes));
   addEventListener("keydown", (event) => {
     if (event.target instanceof HTMLInputElement && event.key !== "Escape") return;
     const step = numberedSteps()[Number(event.key) - 1];
-    if (event.key === "Escape") {
+    if (event.key === "Escape" && by("help").hasAttribute("open")) {
+      if (by("help").contains(document.activeElement)) by("help").querySelector("summary")?.focus();
+      by("help").removeAttribute("open");
+    } else if (event.key === "Escape") {
       inputOf("search").value = "";
+      changes?.find("");
       selection.select(null);
     } else if (event.key === "/") {
       event.preventDefault();
@@ -182,11 +190,12 @@ async function main() {
 
   new StateTable(diagram);
   new Overview();
-  controls();
+  controls(changes);
   for (const type of /** @type {("svg" | "png")[]} */ (["svg", "png"])) {
-    by(`save-${type}`).addEventListener("click", () => (plots[selection.tab] ?? plots.diagram).save(type));
+    by(`save-${type}`).addEventListener("click", () => plots[selection.tab]?.save(type));
   }
-  selection.listeners.push(() => showTab(changes), inspect);
+  const offerToSave = () => by("save").toggleAttribute("hidden", !plots[selection.tab]);
+  selection.listeners.push(() => showTab(changes), inspect, offerToSave);
   time.listeners.push(fillTable);
   if (!selection.restore()) {
     // Messages explain how a node went wrong, but not what is wrong with a cycle.

@@ -1,7 +1,7 @@
-// The search over types, fields, nodes, operations and log lines.
+// The search over types, fields, values, statuses, nodes, operations and log lines.
 
 import { by, heading, inputOf, make, section } from "./dom.js";
-import { cut, plural } from "./format.js";
+import { clock, cut, plural } from "./format.js";
 import { messageList } from "./inspector.js";
 import { linesOfFiles } from "./logs.js";
 import { messages } from "./messages.js";
@@ -9,13 +9,19 @@ import { describeAt, report } from "./report.js";
 import { link, selection } from "./selection.js";
 import { time } from "./time.js";
 
-/** The number of operations, and of log lines, that are listed. */
+/** @import { Changes } from "./changes.js" */
+
+/** The number of steps, of operations, and of log lines that are listed. */
 const MAX_FOUND = 40;
 
-/** Highlights the messages that have the text, and lists everything that has it. */
-export function search() {
+/**
+ * Highlights the messages and the steps that have the text, and lists everything that has it.
+ * @param {Changes | null} changes
+ */
+export function search(changes) {
   const text = inputOf("search").value.trim().toLowerCase();
   selection.set(null);
+  const steps = changes?.find(text) ?? [];
   if (!text) return;
   const has = (/** @type {string} */ it) => it.toLowerCase().includes(text);
   const words = new Set(messages.all.words.flatMap((word, k) => (has(word) ? [k] : [])));
@@ -34,7 +40,23 @@ export function search() {
     .slice(0, MAX_FOUND)
     .map((log) => link(`${log.node}: ${cut(log.text, 80)}`, { kind: "node", id: log.node, time: log.time }));
   const lineTexts = lines.slice(-MAX_FOUND).map(({ node, text }) => make("span", {}, `${node}: ${cut(text, 200)}`));
+  const stepLinks = steps.slice(-MAX_FOUND).map(({ event, line }) => {
+    const onclick = () => {
+      if (selection.tab !== "changes") selection.open("changes");
+      search(changes);
+      changes?.reveal(event);
+    };
+    return make(
+      "button",
+      { type: "button", className: "link", onclick },
+      `${clock(event.time)} ${event.node}: ${line}`,
+    );
+  });
+  const earlier = steps.length > MAX_FOUND ? [`${steps.length - MAX_FOUND} earlier`] : [];
+  const inStates = changes?.lastStatesWith(text) ?? [];
   const counts = [
+    ...(steps.length ? [plural(steps.length, "step")] : []),
+    ...(inStates.length ? [plural(inStates.length, "last state")] : []),
     plural(found.length, "message"),
     plural(operations.length, "operation"),
     plural(logs.length + lines.length, "log line"),
@@ -42,6 +64,8 @@ export function search() {
   by("inspector").replaceChildren(
     heading(`“${text}”`),
     make("p", {}, counts.join(", ")),
+    ...section("Steps", [...earlier, ...stepLinks]),
+    ...section("Last states", inStates),
     ...section("Operations", operationLinks),
     ...messageList("Messages", found),
     ...section("Log lines", [...logLinks, ...lineTexts]),

@@ -29,11 +29,13 @@ export const selection = {
    */
   select(item) {
     this.leave();
-    if (item && this.tab === "changes") this.tab = "diagram";
+    const isFromTable = item && this.tab === "changes";
+    if (isFromTable) this.tab = "diagram";
     if (item?.kind === "message" && messages.at(item.id) >= 0) filter.reveal(messages.at(item.id));
     this.set(item);
     const span = spanOf(item);
     if (span) time.reveal(...span);
+    if (span && isFromTable && item.kind === "message") time.zoomTo(...span);
     history.pushState(null, "", this.address());
   },
 
@@ -121,7 +123,8 @@ export function spanOf(item) {
   if (item.kind === "node" || item.kind === "time") return [item.time, item.time];
   if (item.kind === "message") {
     const k = messages.at(item.id);
-    return k < 0 ? null : [messages.all.sent[k], messages.arrival(k)];
+    // The step may have received a later copy.
+    return k < 0 ? null : [messages.all.sent[k], report.states.steps[item.step ?? -1]?.[0] ?? messages.arrival(k)];
   }
   if (item.kind === "operation") {
     const operation = operationAt(item.id);

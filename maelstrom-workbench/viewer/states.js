@@ -34,8 +34,9 @@ let stepsByNode;
  * Returns the last step of a node until a time, between the ones before and after it. Each is a position, or -1.
  * @param {string} name
  * @param {number} at
+ * @param {number} [step] the step itself, if it is known: a node can make several at one time
  */
-export function stepsAt(name, at) {
+export function stepsAt(name, at, step = -1) {
   const { steps } = report.states;
   stepsByNode ??= report.nodes.map((_, node) => [...steps.keys()].filter((k) => steps[k][1] === node));
 
@@ -44,6 +45,7 @@ export function stepsAt(name, at) {
   const wasKilled = killsOf(name).some(({ start }) => start <= at && start > (steps[own[last]]?.[0] ?? 0));
   // What a node had before it was killed is not its state any more.
   if (last + 1 < own.length && wasKilled) last += 1;
+  if (step >= 0 && own.includes(step)) last = own.indexOf(step);
   return [last - 1, last, last + 1].map((k) => own[k] ?? -1);
 }
 

@@ -8,6 +8,8 @@ import { endOf, lowerBound, report } from "./report.js";
 
 /** The shortest visible time, in µs. */
 const MIN_LENGTH = 20;
+/** The least room beside a time that is zoomed to, in µs. */
+const MIN_ROOM = 1000;
 /** The time after the last movement until everything is drawn in detail, in ms. */
 const REST = 120;
 /** @type {Fold[]} */
@@ -149,6 +151,15 @@ export const time = {
     const length = Math.max(visible, (to - from) * 1.2);
     if (to - from > visible / 2 && to - from < 1e6) this.show(from - length * 0.1, from + length * 0.9);
     else this.show(from - length / 2, from + length / 2);
+  },
+  /**
+   * Zooms in on a time that is too short to see, and leaves room for its causes and effects.
+   * @param {number} from
+   * @param {number} to
+   */
+  zoomTo(from, to) {
+    const room = Math.max(to - from, MIN_ROOM) * 2;
+    if (!this.isEven && this.end - this.start > 4 * room) this.show(from - room, to + room);
   },
   changed() {
     for (const listener of this.listeners) listener();

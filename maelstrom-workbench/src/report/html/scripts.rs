@@ -32,6 +32,7 @@ const MODULES: &[Module] = modules![
     "bars.js",
     "change_cells.js",
     "change_events.js",
+    "change_places.js",
     "changes.js",
     "charts.js",
     "cycle.js",

@@ -1,6 +1,10 @@
 //! The table of changes, on which a failure opens.
 
-use maelstrom_workbench::{__private::html::States, run_report::ReportData};
+use maelstrom_workbench::{
+    __private::html::States,
+    Simulation,
+    run_report::{ReportData, RunInfo},
+};
 use serde_json::json;
 
 use crate::{
@@ -46,12 +50,12 @@ const WRONG_DIFFERENCES: &str = r#"return (async () => {
     });
 })();"#;
 
-fn texts(page: &Page<'_>, selector: &str) -> Vec<String> {
+pub(crate) fn texts(page: &Page<'_>, selector: &str) -> Vec<String> {
     page.get(&format!("[...document.querySelectorAll('#changes {selector}')].map((it) => it.textContent)"))
 }
 
 /// Returns a failing run in which each of these nodes goes through the same states, one each millisecond.
-fn with_states(nodes: usize, texts: Vec<String>) -> ReportData {
+pub(crate) fn with_states(nodes: usize, texts: Vec<String>) -> ReportData {
     let of_node = |node| (0..texts.len()).zip(0..).map(move |(text, ms)| (ms * 1_000, node, -1, text));
     let mut steps: Vec<_> = (0..nodes).flat_map(of_node).collect();
     steps.sort_unstable();
@@ -212,4 +216,74 @@ pub(crate) fn a_long_run_of_ten_nodes_is_folded_and_opens_at_its_end(driver: &Dr
     page.browser.resize(375, 700).unwrap();
     page.settle();
     assert_fits(&page);
+}
+
+#[derive(Debug)]
+#[expect(dead_code, reason = "only `Debug` reads it")]
+enum Command {
+    Install { shard: u64 },
+    Discard { reason: u64 },
+}
+
+#[derive(Debug)]
+struct Replica {
+    log: Vec<Option<Command>>,
+    applied: u64,
+}
+
+#[maelstrom::node]
+impl Replica {
+    #[init]
+    fn new() -> Self {
+        Self { log: (0..2_000).map(|shard| Some(Command::Install { shard })).collect(), applied: 0 }
+    }
+
+    #[rpc]
+    fn discard(&mut self) {
+        self.log.push(Some(Command::Discard { reason: 9 }));
+        self.applied += 1;
+    }
+}
+
+pub(crate) fn a_change_after_a_long_log_is_shown_with_its_variant(driver: &Driver) {
+    let test = Simulation::<Replica>::without_model().nodes(4).load(|replica, _| replica.discard().into());
+    let test = test.always("short", |nodes| nodes.iter().all(|node| node.applied < 2)).journal();
+    let data = ReportData::new(&test.shrink(0).unwrap().run, RunInfo::new("log"));
+    assert!(data.states.texts.iter().all(|text| text.len() < 1_000));
+
+    let page = Page::open_as_it_is(driver, &data);
+    assert_eq!(texts(&page, ".failing .change"), ["log[2001]: + Discard {reason: 9}", "applied: 1 → 2"]);
+    assert!(texts(&page, ".final").iter().any(|line| line.contains("Install {") && line.contains("… 199")));
+    assert!(page.get::<bool>("by('inspector').innerText.includes('What led to it')"));
+}
+
+pub(crate) fn a_fold_does_not_take_the_changes_of_hidden_steps(driver: &Driver) {
+    let mut data = with_states(1, Vec::new());
+    let messages = &data.messages;
+    let ack = messages.kind.iter().position(|kind| messages.words[*kind] == "ack").unwrap();
+    let ack = i64::try_from(messages.id[ack]).unwrap();
+
+    // Only the step in the middle receives a message, and only that changes `acks`.
+    let state = |step: i64| format!("Node {{ ticks: {step}, acks: {} }}", u8::from(step >= 20));
+    data.faults.clear();
+    data.states.texts = (0..40).map(state).collect();
+    data.states.steps =
+        (0..40).zip(0..).map(|(ms, text)| (ms * 1_000, 0, if ms == 20 { ack } else { -1 }, text)).collect();
+
+    let page = Page::open_as_it_is(driver, &data);
+    page.go("#from=0&to=1&tab=changes&hide=ack");
+    assert_eq!(texts(&page, "tbody .change"), ["ticks: 0 → 19", "ticks: 20 → 39"]);
+}
+
+pub(crate) fn rows_have_their_own_times_and_phases(driver: &Driver) {
+    let mut data = with_states(2, vec!["Node { term: 1 }".into(), "Node { term: 2 }".into()]);
+    data.faults.clear();
+    data.states.steps[3].0 = 3_000;
+    data.recovery = Some(3_000);
+    let page = Page::open_as_it_is(driver, &data);
+
+    let cells = texts(&page, "tbody button");
+    assert_eq!(cells[..2], ["a timerterm: 1 → 2", "a timer at 3.00 msterm: 1 → 2"]);
+    assert!(cells[2].starts_with("the recovery begins"), "{cells:?}");
+    assert!(!page.text_of("changes-note").contains("without a change"));
 }

@@ -20,6 +20,7 @@ mod reports;
 mod selecting;
 mod steps;
 mod story;
+mod table_controls;
 mod views;
 
 use std::env;
@@ -56,6 +57,13 @@ fn main() {
         changes::a_last_state_has_its_variants,
         changes::states_that_end_early_are_not_called_the_last,
         changes::a_long_run_of_ten_nodes_is_folded_and_opens_at_its_end,
+        changes::a_change_after_a_long_log_is_shown_with_its_variant,
+        changes::a_fold_does_not_take_the_changes_of_hidden_steps,
+        changes::rows_have_their_own_times_and_phases,
+        table_controls::going_back_and_hiding_keep_the_place,
+        table_controls::the_search_marks_a_value_and_a_click_unfolds_it,
+        table_controls::a_click_selects_the_message_of_its_cell,
+        table_controls::the_help_fits_and_saves_only_drawings,
         logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
         logs::no_story_pushes_the_end_of_a_log_out_of_view,
         logs::a_report_that_is_made_again_links_only_logs_below_it,
@@ -65,6 +73,7 @@ fn main() {
         reports::a_register_that_is_not_linearizable,
         reports::a_valid_run,
         reports::a_shrunk_run,
+        reports::a_run_that_was_shrunk_from_another_seed_says_so,
         pictures::twenty_five_nodes_are_legible,
         pictures::failures_are_legible,
         pictures::the_legend_hides_types_and_unfolds_the_set_up,

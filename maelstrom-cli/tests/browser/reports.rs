@@ -2,7 +2,7 @@
 
 use maelstrom_workbench::{
     __private::html::{StoryStep, StoryTarget},
-    run_report::ReportData,
+    run_report::{ReportData, ReportPage},
     shrink::Reduction,
 };
 
@@ -11,7 +11,7 @@ use crate::{
     fixtures,
     page::Page,
     reading::{assert_contrast, assert_fits},
-    webdriver::Driver,
+    webdriver::{Driver, Screen},
 };
 
 /// The number of rows in a table.
@@ -169,4 +169,12 @@ fn assert_shows_everything(page: &Page<'_>) {
     }
     assert_eq!(page.get::<bool>("by('for-propagation').hidden"), data.propagation.is_none());
     assert_eq!(page.get::<bool>("by('for-logs').hidden"), data.logs.is_empty());
+}
+
+pub(crate) fn a_run_that_was_shrunk_from_another_seed_says_so(driver: &Driver) {
+    let mut run = fixtures::LOST_VALUE_RUN.clone();
+    run.warnings.push("this was shrunk from another run of the test".to_owned());
+
+    let screen = Screen::of_page(driver, &ReportPage::new(&run, fixtures::SHRUNK.info.clone()).html());
+    assert!(screen.texts("#run")[0].contains("; shrunk from another run, which fails like the original run"));
 }

@@ -55,17 +55,15 @@ export function search(changes) {
   const earlier = steps.length > MAX_FOUND ? [`${steps.length - MAX_FOUND} earlier`] : [];
   const inStates = changes?.lastStatesWith(text) ?? [];
   const counts = [
-    ...(steps.length ? [plural(steps.length, "step")] : []),
-    ...(inStates.length ? [plural(inStates.length, "last state")] : []),
     plural(found.length, "message"),
     plural(operations.length, "operation"),
     plural(logs.length + lines.length, "log line"),
   ];
   by("inspector").replaceChildren(
     heading(`“${text}”`),
+    ...section(plural(steps.length, "step"), [...earlier, ...stepLinks]),
+    ...section("In the last state of", inStates),
     make("p", {}, counts.join(", ")),
-    ...section("Steps", [...earlier, ...stepLinks]),
-    ...section("Last states", inStates),
     ...section("Operations", operationLinks),
     ...messageList("Messages", found),
     ...section("Log lines", [...logLinks, ...lineTexts]),

@@ -279,7 +279,7 @@ pub(crate) fn rows_have_their_own_times_and_phases(driver: &Driver) {
     let mut data = with_states(2, vec!["Node { term: 1 }".into(), "Node { term: 2 }".into()]);
     data.faults.clear();
     data.states.steps[3].0 = 3_000;
-    data.recovery = Some(3_000);
+    data.recovery = Some(4_000);
     let page = Page::open_as_it_is(driver, &data);
 
     let cells = texts(&page, "tbody button");

@@ -80,8 +80,8 @@ pub fn with_assumptions(mut page: ReportPage, assumptions: &[String]) -> ReportP
 
 /// Returns the HTML of a run's page, with a link to the page of the run that it was shrunk to.
 pub(crate) fn with_link_to_shrunk(html: &str, address: &str) -> String {
-    let link = format!(r#"<a id="to-shrunk" href="{}">"#, escape_html(address));
-    html.replacen(r#"<a id="to-shrunk" hidden>"#, &link, 1)
+    let link = format!(r#"<a href="{}">back to the shrunk run</a>"#, escape_html(address));
+    html.replacen("<!--shrunk-->", &link, 1)
 }
 
 impl LogFiles {

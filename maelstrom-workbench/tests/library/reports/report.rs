@@ -477,7 +477,7 @@ fn a_failing_test_writes_a_report_with_messages_and_prints_its_path() {
     let data = unpack(&fs::read_to_string(path).unwrap());
     let whole = Path::new(path).with_file_name("report-whole.html");
     let page = fs::read_to_string(&whole).unwrap();
-    assert!(page.contains(r#"<a id="to-shrunk" href="report.html">"#));
+    assert!(page.contains(r#"<a href="report.html">back to"#));
     let of_whole = unpack(&page);
     fs::remove_dir_all(Path::new(path).parent().unwrap()).unwrap();
     assert!(data.operations.len() < of_whole.operations.len() && of_whole.info.shrunk.is_none());

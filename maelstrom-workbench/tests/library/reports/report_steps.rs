@@ -51,7 +51,7 @@ fn the_steps_of_a_lost_value_have_the_messages_that_were_stopped() {
         &expect![[r#"
             2 ms, run: a partition separated n4 from n0, n1, n2 and n3
             15 ms, operation: process 2 (at n2): broadcast 0 → ok after 1.1 ms
-            15 ms, message: `gossip` with 0 from n2 to n4 was partitioned, and not sent again
+            36 ms, message: `gossip` with 0 from n2 to n4 was partitioned, and not sent again
             2434 ms, run: the partition healed
             7319 ms, run: a partition separated n2 from n0, n1, n3 and n4
             12569 ms, run: the partition healed

@@ -310,7 +310,7 @@ fn blocking_handlers_are_reported_once() {
     let reports = stderr.lines().map(|line| line.split_once(" n1 ").unwrap().1);
     let mut handlers: Vec<_> = reports.map(|report| report.split(" blocked ").next().unwrap()).collect();
     handlers.sort_unstable();
-    assert_eq!(handlers, ["`init`", "`nap_later`", "`nap`", "the event `Tick`"], "{stderr}");
+    assert_eq!(handlers, ["`init`", "`nap_later`", "`nap`", "the timer `Tick`"], "{stderr}");
     assert_eq!(without_stalls(&stderr), "", "other tests can tell these reports from the rest of a log");
 }
 

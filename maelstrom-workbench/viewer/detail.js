@@ -44,9 +44,7 @@ export function detailOf(width) {
   const maxArrows = width / ARROW_WIDTH;
   const maxNamed = width / NAMED_WIDTH;
 
-  // The step debugger has a list of those in flight.
-  const inView = filter.shown(messages.within(time));
-  const shown = report.by_hand ? inView.filter((k) => !messages.isInFlight(k)) : inView;
+  const shown = filter.shown(messages.within(time));
   const [open, folded] = splitAtFolds(shown, maxArrows);
   // With long latencies, many messages only pass through any view, however short.
   const near = open.length <= maxArrows ? open : withEndInView(open, maxArrows);

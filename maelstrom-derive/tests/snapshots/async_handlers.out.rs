@@ -220,7 +220,7 @@ impl ::maelstrom::Node for Counter {
     fn __event_name(event: &CounterEvent) -> ::maelstrom::__private::EventName {
         match event {
             CounterEvent::Refresh { .. } => {
-                ::maelstrom::__private::EventName::of_method("Refresh", "refresh")
+                ::maelstrom::__private::EventName::of_timer("Refresh", "refresh")
             }
             CounterEvent::Arrived { .. } => {
                 ::maelstrom::__private::EventName::of_method("Arrived", "arrived")

@@ -178,7 +178,7 @@ impl ::maelstrom::Node for Broadcast {
     fn __event_name(event: &BroadcastEvent) -> ::maelstrom::__private::EventName {
         match event {
             BroadcastEvent::Spread { .. } => {
-                ::maelstrom::__private::EventName::of_method("Spread", "spread")
+                ::maelstrom::__private::EventName::of_timer("Spread", "spread")
             }
         }
     }

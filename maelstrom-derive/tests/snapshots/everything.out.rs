@@ -317,7 +317,7 @@ where
     fn __event_name(event: &EverythingEvent<K, N>) -> ::maelstrom::__private::EventName {
         match event {
             EverythingEvent::Tick { .. } => {
-                ::maelstrom::__private::EventName::of_method("Tick", "tick")
+                ::maelstrom::__private::EventName::of_timer("Tick", "tick")
             }
             EverythingEvent::Timeout { .. } => {
                 ::maelstrom::__private::EventName::of_method("Timeout", "timeout")

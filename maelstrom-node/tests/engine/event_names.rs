@@ -151,8 +151,13 @@ impl Names {
 
     #[track_caller]
     fn assert_observed(&self, variant: &str, path: &str) {
-        let name = (format!("the event `{variant}`"), format!("the event `{path}`"));
-        assert!(self.observed.contains(&name), "{name:?} is not in {:?}", self.observed);
+        let names = ["event", "timer"]
+            .map(|noun| (format!("the {noun} `{variant}`"), format!("the {noun} `{path}`")));
+        assert!(
+            names.iter().any(|name| self.observed.contains(name)),
+            "{names:?} is not in {:?}",
+            self.observed
+        );
     }
 }
 

@@ -65,7 +65,7 @@ struct Measurements {
 /// A handler that has blocked its node's thread. Its `Display` says what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockingHandler {
-    /// The name: `` `echo` `` for a message, `` the event `Tick` `` for a timer or an event, `` `init` ``.
+    /// The name: `` `echo` `` for a message, `` the timer `Tick` ``, `` the event `Expire` ``, `` `init` ``.
     pub handler: String,
     /// How long it computed or waited, in real time. Up to 10 ms before it may be included.
     pub time: Duration,

@@ -66,7 +66,7 @@ fn the_steps_of_a_lost_value_have_the_messages_that_were_stopped() {
         &expect![[r#"
             1 ms, run: a partition separated n4 from n2 and n3
             1 ms, operation: process 1 (at n3): broadcast 0 → ok after 1 ms
-            1 ms, message: `gossip` with 0 from n3 to n4 was partitioned, and not sent again
+            51 ms, message: `gossip` with 0 from n3 to n4 was partitioned, and not sent again
             88 ms, run: the partition healed
             10088 ms, operation: process 0 (at n2): read → ok [0] after 1.3 ms
             10088 ms, operation: process 1 (at n3): read → ok [0] after 0.9 ms

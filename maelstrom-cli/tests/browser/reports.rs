@@ -173,7 +173,7 @@ fn assert_shows_everything(page: &Page<'_>) {
 
 pub(crate) fn a_run_that_was_shrunk_from_another_seed_says_so(driver: &Driver) {
     let mut run = fixtures::LOST_VALUE_RUN.clone();
-    run.warnings.push("this was shrunk from another run of the test".to_owned());
+    run.is_of_other_run = true;
 
     let screen = Screen::of_page(driver, &ReportPage::new(&run, fixtures::SHRUNK.info.clone()).html());
     assert!(screen.texts("#run")[0].contains("; shrunk from another run, which fails like the original run"));

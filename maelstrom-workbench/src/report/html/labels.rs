@@ -13,9 +13,6 @@ use crate::{
     },
 };
 
-/// The words by which a diagnosis warns that it has shrunk a run with another seed.
-const OF_OTHER_RUN: &str = "shrunk from another run";
-
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Labels {
     /// By the description of a fault.
@@ -54,7 +51,7 @@ impl Labels {
             errors: error_names(run),
             same_as_headline: same_as_headline(run, &data.headline),
             does_not_repeat: run.warning(WarningKind::DoesNotRepeat).is_some(),
-            is_of_other_run: run.warnings.iter().any(|warning| warning.contains(OF_OTHER_RUN)),
+            is_of_other_run: run.is_of_other_run,
             failed_nodes: failed_nodes(run),
         };
 

@@ -96,7 +96,7 @@ pub(crate) fn the_help_fits_and_saves_only_drawings(driver: &Driver) {
 
     let mut data = fixtures::SHRUNK.clone();
     for log in &mut data.logs {
-        log.text = "\u{1b}[32mINFO\u{1b}[0m\u{7} ok".to_owned();
+        "\u{1b}[32mINFO\u{1b}[0m\u{7} ok".clone_into(&mut log.text);
     }
     let page = Page::open(driver, &data);
     assert!(!page.get::<bool>("by('save').hidden") && !page.labels().is_empty());

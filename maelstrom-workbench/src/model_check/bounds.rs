@@ -199,14 +199,14 @@ impl Bounds {
 
             match fault.kind {
                 FaultKind::Kill if fault.target_count(nodes.iter().filter(is_target).count()) > 0 => {
-                    self.kills = 1
+                    self.kills = 1;
                 }
                 FaultKind::Partition | FaultKind::OneWay | FaultKind::Messages(LinkFaultKind::Loss) => {
-                    self.losses = 1
+                    self.losses = 1;
                 }
                 FaultKind::Messages(LinkFaultKind::Duplicate) => self.duplicates = 1,
                 FaultKind::Node(change) if !has_administration => {
-                    _ = self.changes[change as usize].get_or_insert(1)
+                    self.changes[change as usize].get_or_insert(1);
                 }
                 _ => {}
             }

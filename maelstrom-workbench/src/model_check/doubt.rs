@@ -41,8 +41,8 @@ pub(crate) enum Doubt {
     SilentNode { node: String },
     /// A version or a role did not serve the requests that it got. The text says which.
     UnservingNodes(String),
-    /// States were merged by a `Debug` that may leave something out.
-    HandwrittenDebug { node: String },
+    /// States were merged by a `Debug` that leaves out a field.
+    HandwrittenDebug { node: String, field: String },
     /// A request that may not block has got no reply, without any fault. The text says which.
     Stuck(String),
     /// A client's script reached its end in no history. In some it may have given up with an error.
@@ -140,9 +140,9 @@ impl fmt::Display for Doubt {
             }
             Self::EndedEarly(text) => write!(out, "{text}, and no trace was left to judge"),
             Self::UnservingNodes(text) | Self::UnfitModel(text) | Self::Stuck(text) => out.write_str(text),
-            Self::HandwrittenDebug { node } => write!(
+            Self::HandwrittenDebug { node, field } => write!(
                 out,
-                "states with the same `Debug` were merged, but that of `{node}` is written by hand, and may leave something out. \
+                "states with the same `Debug` were merged, but that of `{node}` leaves out `{field}`. \
                  Derive `Debug` or `Hash`, or name all that matters in a `.fingerprint(…)`"
             ),
             #[cfg(all(unix, feature = "programs"))]

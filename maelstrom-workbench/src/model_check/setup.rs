@@ -74,7 +74,7 @@ pub(crate) struct Setup {
     /// The types of the calls that the model does not get.
     pub(crate) outside_model: Vec<String>,
     /// The test's own setup, with which the warm-up begins. The first script then stands for its client.
-    pub(crate) setup_script: Option<Scenario>,
+    pub(crate) warm_up_script: Option<Scenario>,
     pub(crate) properties: Vec<Property>,
     pub(crate) bounds: Bounds,
 }
@@ -180,7 +180,7 @@ impl Setup {
             oracle,
             independent_by: None,
             outside_model: Vec::new(),
-            setup_script: None,
+            warm_up_script: None,
             properties: Vec::new(),
             bounds,
         }
@@ -235,7 +235,7 @@ impl Setup {
     /// Returns the warm-up of a search. A trace names its own.
     pub(super) fn warm_up(&self) -> Option<WarmUp> {
         let time = self.bounds.after;
-        (!time.is_zero() || self.setup_script.is_some())
+        (!time.is_zero() || self.warm_up_script.is_some())
             .then_some(WarmUp { time, seed: self.test.config.seed })
     }
 
@@ -262,7 +262,7 @@ impl Setup {
         let waiting = self.prefix.iter().flat_map(Prefix::waiting_clients);
         let first_unused = self.prefix.as_ref().map_or(0, |prefix| prefix.clients);
 
-        let of_setup = self.setup_script.as_ref().map(|_| SETUP_CLIENT.to_owned());
+        let of_setup = self.warm_up_script.as_ref().map(|_| SETUP_CLIENT.to_owned());
         let names =
             of_setup.into_iter().chain(waiting).chain((first_unused..).map(|number| format!("c{number}")));
 

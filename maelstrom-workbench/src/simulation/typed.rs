@@ -70,10 +70,10 @@ impl<N: Node> Simulation<N> {
     /// The test panics when it runs, if no node handles one of these types, or if the model does.
     #[must_use]
     #[track_caller]
-    pub fn outside_model<'t>(mut self, types: impl IntoIterator<Item = &'t str>) -> Self {
+    pub fn outside_model<'t>(mut self, requests: impl IntoIterator<Item = &'t str>) -> Self {
         let typed = self.test.set("outside_model").typed_mut();
 
-        typed.outside_model.extend(types.into_iter().map(str::to_owned));
+        typed.outside_model.extend(requests.into_iter().map(str::to_owned));
         self
     }
 

@@ -47,20 +47,8 @@ impl Literals {
     }
 }
 
-/// Whether one of these source files has `impl Trait for Type`. At run time, nothing tells that from a derived trait.
-pub(crate) fn implements_by_hand<'f>(
-    files: impl IntoIterator<Item = &'f str>,
-    of_trait: &str,
-    for_type: &str,
-) -> bool {
-    let header = [Token::Word(of_trait), Token::Word("for"), Token::Word(for_type)];
-    let mut sources = files.into_iter().filter_map(|file| fs::read_to_string(locate(file)?).ok());
-
-    sources.any(|source| tokens(&source).windows(header.len()).any(|window| window == header))
-}
-
 /// Cargo runs a test in its package, and `file!()` begins at the workspace.
-fn locate(file: &str) -> Option<PathBuf> {
+pub(super) fn locate(file: &str) -> Option<PathBuf> {
     env::current_dir().ok()?.ancestors().map(|folder| folder.join(file)).find(|path| path.is_file())
 }
 
@@ -126,7 +114,7 @@ fn impls_within<'t, 's>(function: &'t [Token<'s>]) -> impl Iterator<Item = &'t [
 }
 
 /// Returns the tokens up to the end of the first group with these brackets.
-fn through_group<'t, 's>(tokens: &'t [Token<'s>], open: char, close: char) -> &'t [Token<'s>] {
+pub(super) fn through_group<'t, 's>(tokens: &'t [Token<'s>], open: char, close: char) -> &'t [Token<'s>] {
     let mut depth = 0;
 
     let end = tokens.iter().position(|token| {

@@ -28,6 +28,7 @@ mod literals;
 mod memory;
 mod misfits;
 mod name;
+mod omitted_field;
 mod outcomes;
 mod recorded;
 mod scalars;
@@ -48,7 +49,7 @@ pub(crate) use self::{
     handler::ReadParameter,
     hints::{Allowance, Hints},
     links::Replies,
-    literals::implements_by_hand,
+    omitted_field::field_omitted_by_debug,
     outcomes::Outcomes,
     recorded::RecordFile,
 };

@@ -184,10 +184,17 @@ impl MessageEvent {
 
     /// Describes the arrival of its message, at this time by the history's clock.
     pub(crate) fn arrival(&self, time: u64) -> String {
-        let MessageFault { from, to, kind, .. } = &self.fault;
-        let kind = self.carries.as_deref().unwrap_or(kind);
+        format!("{} arrived after {}", self.message(), format::time(time.saturating_sub(self.time)))
+    }
 
-        format!("`{kind}` from {from} to {to} arrived after {}", format::time(time.saturating_sub(self.time)))
+    /// Says that its message has not arrived in time to matter.
+    pub(crate) fn absence(&self) -> String {
+        format!("{} was sent, and had not arrived by the failure", self.message())
+    }
+
+    fn message(&self) -> String {
+        let MessageFault { from, to, kind, .. } = &self.fault;
+        format!("`{}` from {from} to {to}", self.carries.as_deref().unwrap_or(kind))
     }
 }
 

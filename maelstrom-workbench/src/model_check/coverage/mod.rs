@@ -93,7 +93,7 @@ impl Coverage {
     fn add_warm_up(&mut self, space: &StateSpace) {
         if let Some(WarmUp { time, seed }) = space.rules.warm_up {
             let millis = time.as_millis();
-            let (sample, name) = match &space.setup.setup_script {
+            let (sample, name) = match &space.setup.warm_up_script {
                 None => (format!("one warm-up of {millis} ms"), "warm-up"),
                 Some(_) if time.is_zero() => ("one order of the setup".to_owned(), "setup"),
                 Some(_) => {

@@ -148,7 +148,7 @@ impl StateSpace {
         let recovery = Recovery::new(&setup, properties.monitor.has_liveness());
 
         // Time passes in a recovery, so it can't be frozen if every trace ends with one. It also passes in a setup.
-        reductions.freezes_time &= !recovery.has_end_checks && setup.setup_script.is_none();
+        reductions.freezes_time &= !recovery.has_end_checks && setup.warm_up_script.is_none();
 
         let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
         let mut messages =
@@ -196,7 +196,8 @@ impl StateSpace {
     pub(crate) fn initial_state(&mut self) -> State {
         // Only a setup adds to the history in the warm-up, so without one the clients can be started first.
         let histories = &mut self.clients.histories;
-        let first_step = self.setup.setup_script.is_none().then(|| histories.start(None, &mut self.messages));
+        let first_step =
+            self.setup.warm_up_script.is_none().then(|| histories.start(None, &mut self.messages));
         let history = first_step.as_ref().map_or_else(|| histories.empty(), |step| step.history);
 
         let mut started = self.start_servers(history);
@@ -327,7 +328,7 @@ impl StateSpace {
         let has_failed_script = self.clients.histories.failure(state.history).is_some();
 
         // A trace that a person has written needs no line for the setup.
-        let of_setup = self.setup.setup_script.as_ref().map(|_| WarmUp { time: Duration::ZERO, seed: 0 });
+        let of_setup = self.setup.warm_up_script.as_ref().map(|_| WarmUp { time: Duration::ZERO, seed: 0 });
         let Some(warm_up) = self.rules.warm_up.or(of_setup).filter(|_| !has_failed_script) else {
             return state;
         };

@@ -32,7 +32,7 @@ impl Cluster<'_> {
     pub(super) fn phase_deadline(&self) -> Option<Duration> {
         match &self.phases.current {
             Phase::Handshake => self.nodes.next_start(),
-            Phase::SetupScript { until } => Some(*until),
+            Phase::SetupScript { until } | Phase::Jumping { until } => Some(*until),
             Phase::Ready => Some(self.now()),
             // A live cluster has no load, and no end.
             Phase::Main if self.clients.is_live() => None,
@@ -52,7 +52,6 @@ impl Cluster<'_> {
             }
             Phase::Recovering { since } => (!self.clients.requests.has_init())
                 .then_some(self.now().max(self.phases.recovery_end(*since, &self.config))),
-            Phase::Jumping { until } => Some(*until),
             Phase::Final(phase) => phase.deadline(),
             Phase::Repeating { next } => Some(self.next_repetition(*next)),
             _ => None,

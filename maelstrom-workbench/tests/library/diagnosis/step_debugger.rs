@@ -436,8 +436,8 @@ fn the_run_of_a_model_check_tells_a_loss_and_the_recovery_at_their_own_times() {
     let losses = run.journal.iter().filter(|event| event.kind == EventKind::Lost);
 
     assert_eq!(losses.map(|event| event.time).collect::<Vec<_>>(), [ms(3)]);
-    assert_eq!(times("is lost"), [3_000]);
-    assert!(times("was lost").is_empty());
+    assert_eq!(times("was lost"), [3_000]);
+    assert!(times("is lost").is_empty());
     assert_eq!(times("the recovery begins"), [4_000]);
 }
 

@@ -125,12 +125,13 @@ fn a_derived_test_does_not_pass_a_handler_that_always_crashes() {
 #[derive(Default)]
 struct Collector {
     has_begun: bool,
+    parts: BTreeSet<u8>,
     order: Vec<u8>,
 }
 
 impl fmt::Debug for Collector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {:?}", self.has_begun, BTreeSet::from_iter(&self.order))
+        write!(f, "{} {:?}", self.has_begun, self.parts)
     }
 }
 
@@ -145,6 +146,7 @@ impl Collector {
 
     #[message]
     fn part(&mut self, number: u8) {
+        self.parts.insert(number);
         self.order.push(number);
     }
 }
@@ -161,7 +163,7 @@ fn a_handwritten_debug_passes_only_if_the_audit_ends() {
     check(3).assert_valid();
 
     let failure = panic_of(|| check(8).assert_valid());
-    assert!(failure.contains("that of `Collector` is written by hand"), "{failure}");
+    assert!(failure.contains("that of `Collector` leaves out `order`"), "{failure}");
 }
 
 /// An overtaken message leaves the backup wrong until the next repair.

@@ -161,7 +161,7 @@ fn an_option_that_does_not_apply_is_named() {
     let scenario = || typed().scenario(async |_| Ok(()));
     let second = Duration::from_secs(1);
 
-    for (test, warning) in [
+    let tests = vec![
         (echo(3).survives([Nemesis::kills()]), "`survives` has no effect on `run`: it is for `find`"),
         (echo(3).max_delay(second), "`max_delay` has no effect on `run`: it is for `find`"),
         (echo(3).search_time(second), "`search_time` has no effect on `run`: it is for `find`"),
@@ -193,7 +193,9 @@ fn an_option_that_does_not_apply_is_named() {
             echo(3).nemesis(Nemesis::pauses().recovery(2 * second)),
             "`recovery` has no effect on the fault `pause`",
         ),
-    ] {
+    ];
+
+    for (test, warning) in tests {
         assert_eq!(warnings(&test), [warning]);
     }
 }

@@ -44,7 +44,7 @@ pub(super) static DESIGNS: [Design; 21] = [
         ALL_LINK_FAULTS,
         head_start::test_of_start,
     ),
-    design("design: copies on ordered links", Any, &[LOSS, REORDERING, FaultKind::Partition], in_order::test),
+    design("design: copies on ordered links", Any, &[LOSS, FaultKind::Partition], in_order::test),
     design("design: one slot for a client", Any, ALL_LINK_FAULTS, one_slot::test),
     design("design: a lease from its grant", Bounded, &[LOSS, REORDERING], lease::test_from_grant),
     design("design: a lease from its request", Any, ALL_LINK_FAULTS, lease::test_from_request),

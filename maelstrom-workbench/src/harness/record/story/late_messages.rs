@@ -20,23 +20,28 @@ impl Run {
             return;
         }
 
-        // A copy comes after the message itself.
-        let received = self.journal.iter().rev().filter(|event| event.kind == EventKind::Receive);
-        let arrivals: BTreeMap<u64, u64> =
-            received.map(|event| (event.id, nanos(event.time.saturating_sub(self.history_start)))).collect();
+        // What has become of each message by then. A copy comes after the message itself.
+        let mut fates: BTreeMap<u64, (EventKind, u64)> = BTreeMap::new();
+        for event in &self.journal {
+            let time = nanos(event.time.saturating_sub(self.history_start));
+
+            if time <= until && fates.get(&event.id).is_none_or(|(kind, _)| *kind == EventKind::Send) {
+                fates.insert(event.id, (event.kind, time));
+            }
+        }
 
         for position in 0..faults.len() {
             let FaultSubject::Message(event) = faults[position].subject else { continue };
-            let Some(&time) = arrivals.get(&event.id).filter(|time| **time <= until) else { continue };
+            let arrival = |time| {
+                let subject = FaultSubject::Message(event);
+                ToldFault { time, position: 0, text: event.arrival(time), subject, hit: Vec::new() }
+            };
 
-            let subject = FaultSubject::Message(event);
-            let arrival =
-                ToldFault { time, position: 0, text: event.arrival(time), subject, hit: Vec::new() };
-
-            match event.fault.fate {
-                Fate::Delay(_) => faults[position] = arrival,
-                Fate::Hold { .. } => faults.push(arrival),
-                Fate::Drop | Fate::Copy(_) => {}
+            match (event.fault.fate, fates.get(&event.id)) {
+                (Fate::Delay(_), Some(&(EventKind::Receive, time))) => faults[position] = arrival(time),
+                (Fate::Hold { .. }, Some(&(EventKind::Receive, time))) => faults.push(arrival(time)),
+                (Fate::Delay(_), Some((EventKind::Send, _))) => faults[position].text = event.absence(),
+                _ => {}
             }
         }
         faults.compact_sort_by_key(|fault| fault.time);

@@ -66,7 +66,7 @@ impl Clients {
         let scenarios = scripts.clients.iter().filter(|script| script.is_scenario()).count();
         self.histories =
             Histories::new(scripted, scenarios, self.count(scripts), tracking, self.setup.bounds.clients);
-        self.histories.has_setup_client = self.setup.setup_script.is_some();
+        self.histories.has_setup_client = self.setup.warm_up_script.is_some();
 
         self.origin = scripts.origin;
         self.are_choosing = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();

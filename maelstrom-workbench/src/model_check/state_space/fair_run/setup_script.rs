@@ -25,7 +25,7 @@ const ROUND_TRIP: Duration = Duration::from_millis(1);
 impl FairRun<'_> {
     /// Runs the setup to its end, if the test has one.
     pub(super) fn run_setup_script(&mut self, seed: u64) -> Result<(), Stop> {
-        let Some(script) = self.space.setup.setup_script.clone() else { return Ok(()) };
+        let Some(script) = self.space.setup.warm_up_script.clone() else { return Ok(()) };
         let config = ClusterOptions { seed, ..self.space.setup.test.config.clone() };
 
         let result =

@@ -150,14 +150,9 @@ impl Names {
     }
 
     #[track_caller]
-    fn assert_observed(&self, variant: &str, path: &str) {
-        let names = ["event", "timer"]
-            .map(|noun| (format!("the {noun} `{variant}`"), format!("the {noun} `{path}`")));
-        assert!(
-            names.iter().any(|name| self.observed.contains(name)),
-            "{names:?} is not in {:?}",
-            self.observed
-        );
+    fn assert_observed(&self, noun: &str, variant: &str, path: &str) {
+        let name = (format!("the {noun} `{variant}`"), format!("the {noun} `{path}`"));
+        assert!(self.observed.contains(&name), "{name:?} is not in {:?}", self.observed);
     }
 }
 
@@ -177,8 +172,8 @@ fn an_event_has_the_name_of_its_method() {
     assert!(names.of_failures.is_subset(&accepted::<Odd>()));
     assert_eq!(names.of_notices, set(["Odd::due_1"]));
     assert!(accepted::<Odd>().contains("due_1"));
-    names.assert_observed("Phase2", "phase_2");
-    names.assert_observed("Jobs2", "jobs_2.job_4");
+    names.assert_observed("timer", "Phase2", "phase_2");
+    names.assert_observed("timer", "Jobs2", "jobs_2.job_4");
 }
 
 #[test]
@@ -189,7 +184,7 @@ fn an_event_of_a_part_has_the_names_of_its_fields() {
     assert_eq!(names.of_failures, ["base_1", "_shard__2.in"].into_iter().flat_map(within).collect());
     assert!(names.of_failures.is_subset(&accepted::<Outer>()));
     assert_eq!(names.of_notices, set(["Outer::base_1.due_1", "Outer::_shard__2.in.due_1"]));
-    names.assert_observed("Shard2", "_shard__2.in.phase_2");
+    names.assert_observed("timer", "Shard2", "_shard__2.in.phase_2");
 }
 
 #[derive(Default)]
@@ -202,7 +197,7 @@ impl Gossiping {}
 
 #[test]
 fn a_timer_of_gossip_has_the_name_of_its_field() {
-    Names::of::<Gossiping>().assert_observed("Seen2", "seen_2.round");
+    Names::of::<Gossiping>().assert_observed("event", "Seen2", "seen_2.round");
 }
 
 #[derive(Default)]
@@ -248,11 +243,11 @@ impl Owner {}
 fn an_event_of_a_handwritten_node_is_named_after_its_debug_text() {
     let alone = Names::of::<ByHand>();
     assert_eq!(alone.of_failures, set(["time_out"]));
-    alone.assert_observed("TimeOut", "time_out");
+    alone.assert_observed("event", "TimeOut", "time_out");
 
     let in_part = Names::of::<Owner>();
     assert_eq!(in_part.of_failures, set(["manual_1.time_out"]));
-    in_part.assert_observed("Manual1", "manual_1.time_out");
+    in_part.assert_observed("event", "Manual1", "manual_1.time_out");
 
     assert!(Owner::MESSAGES.may_have_undeclared_event("manual_1.time_out"));
     assert!(!Owner::MESSAGES.may_have_undeclared_event("manual_12.time_out"));

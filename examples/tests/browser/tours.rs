@@ -97,6 +97,9 @@ fn click_steps(browser: &Browser<'_>, order: &str) {
 
 /// Follows a tour by keyboard, and returns the number of its steps.
 fn follow_tour(browser: &Browser<'_>) -> usize {
+    // The page unpacks its data after it has loaded, and has no links until then.
+    browser.wait_for("document.body?.dataset.ready === 'yes'").unwrap();
+
     let mut steps = 0;
     while !text_of(browser, "#next").is_empty() {
         let before = text_of(browser, "#by-hand p");

@@ -13,6 +13,7 @@ const PROFILES: &str = include_str!("../../../maelstrom-cli/src/new/profiles.tom
 const RAFT: &str = "examples/benches/published/designs/raft";
 const EDITED: &str = "fn vote(&mut self, ctx: &Context<Self>, term: Term) {";
 const EDITS: usize = 3;
+const SEARCHES: usize = 9;
 
 /// Raft with changes of its members. The test of an overflow shows that a profile has kept the checks of the crate.
 const LIBRARY: &str = r#"
@@ -42,7 +43,39 @@ struct Times {
     search: Duration,
 }
 
-pub(crate) fn measure(clone: &Project, scratch: &Path) -> io::Result<()> {
+/// With a `baseline`, it also compares the search with that commit's, both under the profile `search`.
+pub(crate) fn measure(clone: &Project, baseline: Option<&Project>, scratch: &Path) -> io::Result<()> {
+    let raft = clone.directory.join(RAFT);
+    let project = create(clone, &raft, &scratch.join("searched"))?;
+
+    let (default, search) = (times(&project, "test")?, times(&project, "search")?);
+    print_row(
+        "first build of the profile `search`, against the default",
+        search.first_build,
+        default.first_build,
+    );
+    print_row("an edit of the node", search.edit, default.edit);
+    print_row("Raft's `find(16)`", search.search, default.search);
+
+    let Some(baseline) = baseline else { return Ok(()) };
+    let earlier = create(baseline, &raft, &scratch.join("searched-by-baseline"))?;
+    cpu_of_tests(&earlier, "search", "--no-run")?;
+
+    // The two take turns, because the machine's speed changes.
+    let mut searches = [Vec::new(), Vec::new()];
+    for _ in 0..SEARCHES {
+        for (project, searches) in [&project, &earlier].into_iter().zip(&mut searches) {
+            searches.push(cpu_of_tests(project, "search", "search")?);
+        }
+    }
+
+    let [current, earlier] = searches.map(|searches| median_cpu(&searches));
+    print_row("the same search, against the baseline commit's", current, earlier);
+    Ok(())
+}
+
+/// Creates a crate with the files in `raft`, which depends on the libraries of `clone`.
+fn create(clone: &Project, raft: &Path, directory: &Path) -> io::Result<Project> {
     let path = |folder: &str| serde_json::Value::from(clone.directory.join(folder).to_string_lossy());
     let (node, workbench) = (path("maelstrom-node"), path("maelstrom-workbench"));
     let manifest = format!(
@@ -61,30 +94,25 @@ pub(crate) fn measure(clone: &Project, scratch: &Path) -> io::Result<()> {
     );
 
     let lock = clone.directory.join("Cargo.lock");
-    let project = Project::create(&scratch.join("searched"), &manifest, ("src/lib.rs", LIBRARY), &lock)?;
+    let project = Project::create(directory, &manifest, ("src/lib.rs", LIBRARY), &lock)?;
 
-    let raft = project.directory.join("src/raft");
-    fs::create_dir(&raft)?;
-    for file in fs::read_dir(clone.directory.join(RAFT))? {
+    let copy = project.directory.join("src/raft");
+    fs::create_dir(&copy)?;
+    for file in fs::read_dir(raft)? {
         let file = file?;
-        fs::copy(file.path(), raft.join(file.file_name()))?;
+        fs::copy(file.path(), copy.join(file.file_name()))?;
     }
+    Ok(project)
+}
 
-    let (default, search) = (times(&project, "test")?, times(&project, "search")?);
-    print_row(
-        "first build of the profile `search`, against the default",
-        search.first_build,
-        default.first_build,
-    );
-    print_row("an edit of the node", search.edit, default.edit);
-    print_row("Raft's `find(16)`", search.search, default.search);
-    Ok(())
+fn cpu_of_tests(project: &Project, profile: &str, argument: &str) -> io::Result<Duration> {
+    project.cpu(&["test", "--lib", "--profile", profile, argument])
 }
 
 fn times(project: &Project, profile: &str) -> io::Result<Times> {
-    let test = |rest: &[&str]| project.cpu(&[&["test", "--lib", "--profile", profile], rest].concat());
-    let first_build = test(&["--no-run"])?;
-    test(&["overflow"])?;
+    let test = |argument| cpu_of_tests(project, profile, argument);
+    let first_build = test("--no-run")?;
+    test("overflow")?;
 
     // Each edit changes the body of a handler.
     let node = project.directory.join("src/raft/server.rs");
@@ -94,7 +122,7 @@ fn times(project: &Project, profile: &str) -> io::Result<Times> {
     for edit in 0..EDITS {
         assert!(source.contains(EDITED), "the node has no line `{EDITED}`");
         fs::write(&node, source.replace(EDITED, &format!("{EDITED} std::hint::black_box({edit});")))?;
-        edits.push(test(&["--no-run"])?);
+        edits.push(test("--no-run")?);
     }
-    Ok(Times { first_build, edit: median_cpu(&edits), search: test(&["search"])? })
+    Ok(Times { first_build, edit: median_cpu(&edits), search: test("search")? })
 }

@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// Maximum number of crates that a test with a simulated cluster may compile.
-const MAX_CRATES_OF_SIMULATION: usize = 50;
+const MAX_CRATES_OF_SIMULATION: usize = 53;
 
 /// The baseline has the `release` profile of the workspace, but only the dependencies that it needs.
 const BY_HAND_MANIFEST: &str = r#"

@@ -49,6 +49,9 @@ fn main() {
         writes_have_to_reach_another_node,
         a_topology_is_shown_and_other_options_of_test_are_refused,
         a_miss_says_if_a_value_was_only_late,
+        an_undecided_run_is_repeated_and_the_last_line_names_the_timeout,
+        a_silent_node_misses_without_advice_on_fixed_settings,
+        a_further_run_without_a_verdict_is_kept,
     ];
     let deep = test_support::trials![
         deep_no_challenge_passes_a_lazy_node_without_a_word,
@@ -218,13 +221,16 @@ fn a_passed_challenge_has_a_summary_line() {
 fn a_challenge_can_have_two_tests() {
     let outcome = challenge("3d --bin NODE --simulate --seed 1");
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
-    let begins =
-        ["correct", "messages ", "median latency ", "maximum latency ", "correct under partitions (3c)"];
+    let begins = ["correct", "messages ", "median latency ", "maximum latency ", "correct under partitions"];
     for (mark, about) in criteria(&outcome).iter().zip(begins) {
         assert!(mark.starts_with(&format!("met     {about}")), "{mark}");
     }
     assert!(outcome.stdout.contains("--node-count 25 --time-limit 20 --rate 100 --latency 100\n"));
-    assert!(outcome.stdout.contains("--node-count 5 --time-limit 20 --rate 10 --nemesis partition\n"));
+    assert!(
+        outcome
+            .stdout
+            .contains("--node-count 25 --time-limit 20 --rate 100 --latency 100 --nemesis partition\n")
+    );
     let line = last_line(&outcome);
     assert!(
         line.starts_with("3d: passed · 25 nodes, 20 s at rate 100, latency 100 ms · correct · "),
@@ -232,7 +238,7 @@ fn a_challenge_can_have_two_tests() {
     );
     assert!(
         line.contains(" messages/op (below 30) · median ")
-            && line.ends_with(" · correct under partitions (3c) · one run with seed 1")
+            && line.ends_with(" · correct under partitions · one run with seed 1")
     );
 }
 
@@ -254,15 +260,10 @@ fn an_invalid_run_misses_and_the_next_test_runs() {
     let marks = criteria(&outcome);
     assert!(marks[..4].iter().all(|mark| mark.starts_with("met ")), "{marks:?}");
     assert!(
-        marks[4].starts_with("MISSED  correct under partitions (3c) ")
-            && marks[4].contains(" was missing from"),
+        marks[4].starts_with("MISSED  correct under partitions ") && marks[4].contains(" was missing from"),
         "{marks:?}"
     );
-    assert!(
-        last_line(&outcome).ends_with(" · MISSED: correct under partitions (3c)"),
-        "{}",
-        last_line(&outcome)
-    );
+    assert!(last_line(&outcome).ends_with(" · MISSED: correct under partitions"), "{}", last_line(&outcome));
     assert!(outcome.stdout.contains("\nreproduce        maelstrom-workbench test -w broadcast"));
 }
 
@@ -330,6 +331,36 @@ fn a_miss_says_if_a_value_was_only_late() {
     }
 }
 
+fn an_undecided_run_is_repeated_and_the_last_line_names_the_timeout() {
+    let outcome = challenge("1 --bin NODE --simulate -- echoes slow");
+    let timeout = " · not within Maelstrom's timeouts: an operation took 6.0 s, where Maelstrom waits 5 s · ";
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).contains(timeout), "{}", outcome.stdout);
+    assert_eq!(outcome.stdout.matches("so it is repeated, with more time").count(), 1, "{}", outcome.stdout);
+    assert!(!outcome.stdout.contains("fly.io's test"), "{}", outcome.stdout);
+}
+
+fn a_silent_node_misses_without_advice_on_fixed_settings() {
+    let outcome = challenge("1 --bin NODE --simulate --seed 1 -- echoes hanging");
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("Look for a deadlock"), "{}", outcome.stdout);
+    assert!(!outcome.stdout.contains("--availability"), "{}", outcome.stdout);
+}
+
+fn a_further_run_without_a_verdict_is_kept() {
+    let sandbox = sandbox!();
+    let outcome = challenge_in(&sandbox, "3a --bin NODE --simulate -- fussy");
+
+    assert_eq!(outcome.status, 0, "{}", outcome.stdout);
+    assert!(last_line(&outcome).contains(" runs had no verdict ("), "{}", outcome.stdout);
+
+    let (_, rest) = outcome.stdout.split_once(" had no verdict, and is kept in ").unwrap();
+    let folder = sandbox.path().join(rest.split_once(": ").unwrap().0);
+    assert!(fs::read_to_string(folder.join("results.json")).unwrap().contains(r#""valid?": "unknown""#));
+}
+
 fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
     let outcome = challenge("3b --bin NODE --simulate -- relay cautious");
     let end = " runs needed more than fly.io's 10 s to recover";
@@ -339,14 +370,12 @@ fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
     assert!(last_line(&outcome).ends_with(end), "{}", outcome.stdout);
 }
 
-/// Runs challenge 3b in real time. Also returns whether the output says that the machine may have been too slow.
+/// Runs challenge 3b in real time. Also returns whether it has measured that the machine was too slow.
 fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/challenge_nodes/offers.py");
     let outcome = challenge(&format!("3b --bin {node} -- {node_args}"));
 
-    let fell_behind = [" fell behind", "the machine was up to", "slowness may be the cause"]
-        .iter()
-        .any(|it| outcome.stdout.contains(it));
+    let fell_behind = [" fell behind", "the machine was up to"].iter().any(|it| outcome.stdout.contains(it));
     (outcome, fell_behind)
 }
 
@@ -371,11 +400,7 @@ fn deep_a_wrong_node_in_python_fails_a_further_run() {
     }
 
     assert_eq!(outcome.status, 1, "{}", verdict_first(&outcome));
-    assert!(
-        last_line(&outcome).contains("MISSED: passes fly.io's test, but fails in run "),
-        "{}",
-        verdict_first(&outcome)
-    );
+    assert!(last_line(&outcome).contains(", but fails in run "), "{}", verdict_first(&outcome));
     for part in [" was missing from the final read", "\nreport  ", "its seed may not fail again"] {
         assert!(outcome.stdout.contains(part), "{}", verdict_first(&outcome));
     }

@@ -30,7 +30,7 @@ pub use crate::{
     },
     harness::{
         nemesis::{FaultLog, Lack, Unfit, check_fitness},
-        record::{ReasonKind, Telling, Warning, WarningKind},
+        record::{Lateness, ReasonKind, Telling, Warning, WarningKind},
         schedule::ScheduleReplay,
     },
     model_check::{

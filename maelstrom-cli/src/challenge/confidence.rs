@@ -21,9 +21,10 @@ use crate::{
 
 const LABEL: &str = "further runs";
 
-/// Assesses a solution that has passed fly.io's test in this run. Also returns a signal that has interrupted the work.
+/// Assesses a solution that has passed a test in this run, which `test` names. Also returns a signal that has interrupted the work.
 pub(super) fn assess(
     challenge: &Challenge,
+    test: &str,
     passed: &Plan,
     run: &Run,
     warnings: &mut WarningList,
@@ -34,24 +35,26 @@ pub(super) fn assess(
     }
 
     println!(
-        "fly.io's test has passed. Next: {}, with other seeds and about {} ms of latency.\n",
+        "{test} has passed. Next: {}, with other seeds and about {} ms of latency.\n",
         runs_in_words(runs, "further run"),
         challenge.further_latency_ms
     );
     let mut results = FurtherRuns::make(challenge, passed, run)?;
     if let Some(failure) = results.failure.take_if(|_| results.signal.is_none()) {
-        return report_failure(challenge, failure, runs, warnings);
+        return report_failure(challenge, test, failure, runs, warnings);
     }
 
     if !results.undecided.is_empty() && results.signal.is_none() {
-        let doubt = format!(
-            "; {} stayed undecided, since slowness may be the cause",
-            count(results.undecided.len(), "failed run")
-        );
+        let cause = match results.behind {
+            0 => "no repetition had a verdict".to_owned(),
+            runs => format!("{} fell behind", count(runs, "repetition")),
+        };
+        let doubt =
+            format!("; {} stayed undecided, since {cause}", count(results.undecided.len(), "failed run"));
         results.undecided.sort_by_key(|run| run.number);
 
         let (mut assessment, signal) =
-            report_failure(challenge, results.undecided.remove(0), runs, warnings)?;
+            report_failure(challenge, test, results.undecided.remove(0), runs, warnings)?;
         assessment.verdict = Some(Verdict::Unknown);
         assessment.value.push_str(&doubt);
         assessment.short.push_str(&doubt);
@@ -59,6 +62,14 @@ pub(super) fn assess(
     }
 
     let mut assessment = of_passing_runs(&results, passed.test.simulate);
+    if let Some((_, FailingRun { number, plan, evidence })) =
+        results.doubtful.filter(|_| results.signal.is_none())
+    {
+        let outcome = evidence.store(&plan)?;
+        let (cause, folder) = (first_reason(&outcome.run), outcome.store.path().display());
+
+        println!("Run {number} had no verdict, and is kept in {folder}: {cause}\n");
+    }
     if !passed.test.simulate && lock_step::simulated_if_possible(&passed.test)?.simulate {
         let command = command_line::for_simulated_challenge(passed, challenge.name);
         assessment.remark = format!("for more, run {command}");
@@ -77,7 +88,7 @@ fn of_one_run(seed: u64, runs: u64) -> Assessment {
 }
 
 fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
-    let &FurtherRuns { planned, valid, unknown, late, unavailable, .. } = results;
+    let &FurtherRuns { planned, valid, unknown, late, repeated, unavailable, .. } = results;
 
     // In real time the second chance is another run, which may have passed by luck.
     let lateness = if is_simulated {
@@ -89,6 +100,7 @@ fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
     let cause = results.commonest_cause().map_or_default(|cause| format!(" ({cause})"));
     let reservations = [
         (late, lateness),
+        (repeated, "had a verdict only with more time"),
         (unavailable, "had to be repeated without latency to be available"),
         (unknown, &format!("had no verdict{cause}")),
         (failed, "had failed before the interruption"),
@@ -118,6 +130,7 @@ fn of_passing_runs(results: &FurtherRuns, is_simulated: bool) -> Assessment {
 /// Stores and prints a failing run.
 fn report_failure(
     challenge: &Challenge,
+    test: &str,
     FailingRun { number, plan, evidence }: FailingRun,
     runs: u64,
     warnings: &mut WarningList,
@@ -131,7 +144,7 @@ fn report_failure(
     }
 
     let how = if plan.cluster.latency.mean.is_zero() { "with another seed" } else { "with latency" };
-    let text = format!("passes fly.io's test, but fails in run {number} of {runs}, {how}");
+    let text = format!("passes {test}, but fails in run {number} of {runs}, {how}");
     let assessment = Assessment {
         label: LABEL.to_owned(),
         value: text.clone(),

@@ -59,33 +59,29 @@ pub(super) const ALL: [Challenge; 14] = [
     Challenge {
         name: "3c",
         title: "fault-tolerant broadcast",
-        options: PARTITIONED,
+        options: "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition",
         further_runs: 60,
         ..CORRECT
     },
     Challenge {
         name: "3d",
         title: "efficient broadcast, part I",
-        options: EFFICIENT,
         criteria: &[
             Criterion::Messages { below: 30.0 },
             Criterion::MedianLatency { below_ms: 400.0 },
             Criterion::MaximumLatency { below_ms: 600.0 },
         ],
-        also: STILL_FAULT_TOLERANT,
-        ..CORRECT
+        ..EFFICIENT_BROADCAST
     },
     Challenge {
         name: "3e",
         title: "efficient broadcast, part II",
-        options: EFFICIENT,
         criteria: &[
             Criterion::Messages { below: 20.0 },
             Criterion::MedianLatency { below_ms: 1_000.0 },
             Criterion::MaximumLatency { below_ms: 2_000.0 },
         ],
-        also: STILL_FAULT_TOLERANT,
-        ..CORRECT
+        ..EFFICIENT_BROADCAST
     },
     Challenge {
         name: "4",
@@ -164,12 +160,18 @@ pub(super) const ALL: [Challenge; 14] = [
     },
 ];
 
-const PARTITIONED: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition";
-const EFFICIENT: &str = "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100";
 const LOG: &str = "-w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000";
 
-/// The test of 3c, which must still pass.
-const STILL_FAULT_TOLERANT: Option<(&str, &str)> = Some((PARTITIONED, "correct under partitions (3c)"));
+/// What 3d and 3e have in common. A solution may rely on their 25 nodes, so the test with partitions has those too.
+const EFFICIENT_BROADCAST: Challenge = Challenge {
+    options: "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100",
+    also: Some((
+        "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100 --nemesis partition",
+        "correct under partitions",
+    )),
+    further_runs: 6,
+    ..CORRECT
+};
 
 impl Challenge {
     /// Returns the arguments of its tests, each with the label for the correctness of the run.

@@ -5,9 +5,9 @@ use maelstrom_workbench::checker::Verdict;
 use super::figures::{self, Figures};
 use crate::{arguments::Test, test::Outcome};
 
-/// With fewer messages per operation, a log is efficient by itself. The common solution of 5b needs about six. Without this bound, a
-/// program that solves both challenges would be compared with itself.
-const EFFICIENT_BELOW: f64 = 2.0;
+/// With fewer messages per operation, a log is efficient by itself. One with an owner for each key needs about 2.5, and the common
+/// solution of 5b about six.
+const EFFICIENT_BELOW: f64 = 3.0;
 
 /// What a challenge demands of a correct run.
 #[derive(Clone, Copy, Debug)]
@@ -18,9 +18,9 @@ pub(super) enum Criterion {
     MedianLatency { below_ms: f64 },
     /// Maximum time until a value is stable on all nodes.
     MaximumLatency { below_ms: f64 },
-    /// Fewer messages per operation than in the latest correct run of another challenge, or [very few](EFFICIENT_BELOW).
+    /// [Few messages](EFFICIENT_BELOW) per operation, or fewer than another program had in its latest correct run of a challenge.
     FewerMessagesThan { challenge: &'static str },
-    /// A lower median latency of operations than there, unless the solution has very few messages.
+    /// A lower median latency of operations than there, if the messages are compared with that run.
     LowerLatencyThan { challenge: &'static str },
     /// Requests to a service: reported only, since no test can tell whether the solution is built on it.
     Uses { service: &'static str },
@@ -85,7 +85,12 @@ impl Criterion {
 
     pub(super) fn assess(self, test: &Test, figures: &Figures, outcome: &Outcome) -> Assessment {
         let is_efficient = figures.messages_per_op.is_some_and(|messages| messages < EFFICIENT_BELOW);
-        let leeway = outcome.run.lateness.as_secs_f64() * 1_000.0;
+        let other = |challenge, figure: fn(&Figures) -> Option<f64>| {
+            let (figures, directory) = (!is_efficient).then(|| Figures::latest(test, challenge))??;
+            Some((figure(&figures)?, directory.display().to_string()))
+        };
+
+        let leeway = outcome.run.lateness.of_message.as_secs_f64() * 1_000.0;
         let [median, maximum, operation] =
             [MEDIAN, MAXIMUM, OPERATION].map(|latency| Quantity { leeway, ..latency });
 
@@ -93,18 +98,14 @@ impl Criterion {
             Self::Messages { below } => MESSAGES.below(figures.messages_per_op, below),
             Self::MedianLatency { below_ms } => median.below(figures.median_latency_ms, below_ms),
             Self::MaximumLatency { below_ms } => maximum.below(figures.maximum_latency_ms, below_ms),
-            Self::FewerMessagesThan { .. } if is_efficient => {
-                MESSAGES.below(figures.messages_per_op, EFFICIENT_BELOW)
-            }
-            Self::LowerLatencyThan { .. } if is_efficient => operation.report(figures.operation_latency_ms),
-            Self::FewerMessagesThan { challenge } => {
-                let other = latest(test, challenge, |figures| figures.messages_per_op);
-                MESSAGES.compare(figures.messages_per_op, challenge, other)
-            }
-            Self::LowerLatencyThan { challenge } => {
-                let other = latest(test, challenge, |figures| figures.operation_latency_ms);
-                operation.compare(figures.operation_latency_ms, challenge, other)
-            }
+            Self::FewerMessagesThan { challenge } => match other(challenge, |it| it.messages_per_op) {
+                Some(other) => MESSAGES.compare(figures.messages_per_op, challenge, other),
+                None => few_messages(figures.messages_per_op, challenge),
+            },
+            Self::LowerLatencyThan { challenge } => match other(challenge, |it| it.operation_latency_ms) {
+                Some(other) => operation.compare(figures.operation_latency_ms, challenge, other),
+                None => operation.report(figures.operation_latency_ms),
+            },
             Self::Uses { service } => {
                 let value = match figures::requests_to(service, outcome.store.path()) {
                     Ok(count) if outcome.is_journal_cut => format!("at least {count} requests"),
@@ -159,13 +160,9 @@ impl Quantity {
     }
 
     /// Compares with the figure of another run, given with its directory.
-    fn compare(self, value: Option<f64>, challenge: &str, other: Option<(f64, String)>) -> Assessment {
-        if let Some((bound, directory)) = other {
-            let demand = format!("below {} of {challenge}", self.format(bound));
-            return self.assess(value, bound, demand, &format!(", in {directory}"));
-        }
-        let remark = format!("run `challenge {challenge}` first, in the same way, to compare with it");
-        Assessment { verdict: Some(Verdict::Unknown), remark, ..self.report(value) }
+    fn compare(self, value: Option<f64>, challenge: &str, (bound, directory): (f64, String)) -> Assessment {
+        let demand = format!("below {} of {challenge}", self.format(bound));
+        self.assess(value, bound, demand, &format!(", in {directory}"))
     }
 
     fn assess(self, value: Option<f64>, bound: f64, demand: String, source: &str) -> Assessment {
@@ -201,9 +198,16 @@ impl Quantity {
     }
 }
 
-fn latest(test: &Test, challenge: &str, figure: fn(&Figures) -> Option<f64>) -> Option<(f64, String)> {
-    let (figures, directory) = Figures::latest(test, challenge)?;
-    Some((figure(&figures)?, directory.display().to_string()))
+/// Assesses a log by itself, and says of a miss which comparison could still pass.
+fn few_messages(messages: Option<f64>, challenge: &str) -> Assessment {
+    let mut assessment = MESSAGES.below(messages, EFFICIENT_BELOW);
+
+    if assessment.verdict == Some(Verdict::Invalid) {
+        assessment.remark += &format!(
+            "; to compare with an earlier solution instead, first run `challenge {challenge}` in the same way, with a program file or arguments that differ"
+        );
+    }
+    assessment
 }
 
 #[cfg(test)]
@@ -246,15 +250,20 @@ mod tests {
 
     #[test]
     fn a_run_is_compared_with_another() {
-        let compare = |value| MESSAGES.compare(Some(value), "5b", Some((12.25, "store/kafka/1".to_owned())));
+        let compare = |value| MESSAGES.compare(Some(value), "5b", (12.25, "store/kafka/1".to_owned()));
         assert_eq!(compare(9.5).verdict, Some(Verdict::Valid));
         assert_eq!(compare(9.5).value, "9.50 messages/op (below 12.25 of 5b, in store/kafka/1)");
         assert_eq!(compare(13.5).verdict, Some(Verdict::Invalid));
         assert_eq!(compare(13.5).remark, "1.25 messages/op too many");
         assert_eq!(compare(13.5).in_short(), "MISSED: 13.50 messages/op (below 12.25 of 5b)");
-        let alone = MESSAGES.compare(Some(9.5), "5b", None);
-        assert_eq!(alone.verdict, Some(Verdict::Unknown));
-        assert!(alone.remark.contains("`challenge 5b`"), "{}", alone.remark);
-        assert_eq!(alone.in_short(), "open: 9.50 messages/op");
+    }
+
+    #[test]
+    fn without_another_program_a_log_needs_as_few_messages_as_an_owner_for_each_key() {
+        let [owner, common] = [2.6, 5.7].map(|messages| few_messages(Some(messages), "5b"));
+
+        assert_eq!((owner.verdict, &*owner.remark), (Some(Verdict::Valid), ""));
+        assert_eq!(common.in_short(), "MISSED: 5.70 messages/op (below 3)");
+        assert!(common.remark.contains("`challenge 5b`"), "{}", common.remark);
     }
 }

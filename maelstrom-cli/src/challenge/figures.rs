@@ -33,6 +33,9 @@ pub(super) struct Figures {
 pub(super) struct Record {
     pub(super) challenge: String,
     pub(super) simulate: bool,
+    /// The [checksum](checksum_of_program) of the program, if a later challenge may compare with this run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) program: Option<u32>,
     #[serde(rename = "valid?")]
     pub(super) is_valid: bool,
     #[serde(flatten)]
@@ -49,9 +52,11 @@ impl Figures {
         }
     }
 
-    /// Returns the figures of the latest correct run for a challenge, and its directory. Simulations are compared with
-    /// simulations only, and processes with processes, since their messages take different times.
+    /// Returns the figures of another program's latest correct run for a challenge, and its directory. Simulations are compared
+    /// with simulations only, and processes with processes, since their messages take different times.
     pub(super) fn latest(test: &Test, challenge: &str) -> Option<(Self, PathBuf)> {
+        let own = Some(checksum_of_program(test));
+
         let directories = fs::read_dir(test.store.join(&test.options.checks.workload)).ok()?;
         let mut directories: Vec<PathBuf> =
             directories.filter_map(|entry| Some(entry.ok()?.path())).collect();
@@ -69,7 +74,7 @@ impl Figures {
             let record: Record = serde_json::from_str(&json).ok()?;
             let is_comparable =
                 record.challenge == challenge && record.simulate == test.simulate && record.is_valid;
-            is_comparable.then_some((record.figures, directory))
+            (is_comparable && record.program != own).then_some((record.figures, directory))
         })
     }
 }
@@ -78,6 +83,20 @@ impl Record {
     pub(super) fn write(&self, directory: &Path) -> io::Result<()> {
         fs::write(directory.join(FILE), serde_json::to_string_pretty(&Format::Run.versioned(self))? + "\n")
     }
+}
+
+/// Tells programs apart by their contents, since people improve a solution in its place. An argument may name a script.
+pub(super) fn checksum_of_program(test: &Test) -> u32 {
+    let mut checksum = crc32fast::Hasher::new();
+    let words = test.options.bin.iter().map(PathBuf::as_path).chain(test.node_args.iter().map(Path::new));
+
+    for word in words {
+        let contents = word.is_file().then(|| fs::read(word).ok()).flatten();
+
+        checksum.update(contents.as_deref().unwrap_or(word.as_os_str().as_encoded_bytes()));
+        checksum.update(&[0]);
+    }
+    checksum.finalize()
 }
 
 /// Returns the number of requests to a service, from the results of a run.
@@ -109,7 +128,7 @@ mod tests {
             let directory = store.path().join("kafka").join(name);
             fs::create_dir_all(&directory).unwrap();
             let challenge = challenge.to_owned();
-            let record = Record { challenge, simulate, is_valid, figures: figures(messages) };
+            let record = Record { challenge, simulate, program: None, is_valid, figures: figures(messages) };
             record.write(&directory).unwrap();
         }
         let latest = |challenge, simulate| {
@@ -127,6 +146,34 @@ mod tests {
         let newer = fs::read_to_string(&file).unwrap().replace(r#"version": 1"#, r#"version": 2"#);
         fs::write(file, newer).unwrap();
         assert_eq!(latest("5b", false).unwrap().0, figures(1.0));
+    }
+
+    #[test]
+    fn a_program_is_not_compared_with_itself_wherever_it_lies() {
+        let folder = tempfile::tempdir().unwrap();
+        let test = |file: &str, text: &str, arguments: &[&str]| {
+            let script = folder.path().join(file);
+            fs::write(&script, text).unwrap();
+
+            let mut test = Test::parse("-w kafka --bin python3");
+            test.store = folder.path().to_owned();
+            test.node_args =
+                [script.to_str().unwrap()].iter().chain(arguments).map(ToString::to_string).collect();
+            test
+        };
+
+        let run = folder.path().join("kafka/20260101T000000.000Z");
+        let (challenge, program) = ("5b".to_owned(), Some(checksum_of_program(&test("log.py", "one", &[]))));
+        fs::create_dir_all(&run).unwrap();
+        Record { challenge, simulate: false, program, is_valid: true, figures: Figures::default() }
+            .write(&run)
+            .unwrap();
+
+        let is_compared = |test| Figures::latest(&test, "5b").is_some();
+        assert!(!is_compared(test("log.py", "one", &[])));
+        assert!(!is_compared(test("copy.py", "one", &[])));
+        assert!(is_compared(test("log.py", "one", &["fast"])));
+        assert!(is_compared(test("log.py", "two", &[])));
     }
 
     #[test]

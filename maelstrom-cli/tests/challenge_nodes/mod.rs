@@ -13,6 +13,8 @@ use crate::is;
 pub(crate) fn run(name: &str) -> Option<Result<()>> {
     match name {
         "relay" => Some(maelstrom::run::<Relay>()),
+        "echoes" => Some(maelstrom::run::<Echoes>()),
+        "fussy" => Some(maelstrom::run::<Fussy>()),
         "ids" => Some(maelstrom::run::<Ids>()),
         "registers" => Some(maelstrom::run::<Registers>()),
         "logs" => Some(maelstrom::run::<Logs>()),
@@ -217,5 +219,62 @@ impl Logs {
             offsets.extend(offset.map(|offset| (key, offset)));
         }
         Ok(offsets)
+    }
+}
+
+/// With `slow` it answers after six seconds, and with `hanging` only three times.
+#[derive(Default)]
+struct Echoes {
+    requests: u32,
+}
+
+#[maelstrom::node]
+impl Echoes {
+    #[rpc(reply(echo))]
+    async fn echo(node: &Handle<Self>, ctx: &Context<Self>, echo: String) -> Result<String> {
+        let requests = node.with(|node| {
+            node.requests += 1;
+            node.requests
+        });
+
+        if is("slow") {
+            ctx.sleep(Duration::from_secs(6)).await;
+        }
+        if is("hanging") && requests > 3 {
+            std::future::pending::<()>().await;
+        }
+        Ok(echo)
+    }
+}
+
+/// A set for one node. It refuses all reads if `lin-kv` was slow to reach at its start, as it often is with latency.
+#[derive(Default)]
+struct Fussy {
+    seen: BTreeSet<u64>,
+    is_offended: bool,
+}
+
+#[maelstrom::node]
+impl Fussy {
+    #[rpc]
+    async fn topology(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
+        let began = ctx.now();
+        ctx.lin_kv().write("key", 1).await?;
+
+        node.with(|node| node.is_offended = ctx.now() > began + 2 * SLOW_TRIP);
+        Ok(())
+    }
+
+    #[rpc]
+    fn broadcast(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> Result<BTreeSet<u64>> {
+        if self.is_offended {
+            return Err(Error::new(maelstrom::ErrorCode::TemporarilyUnavailable, "not today"));
+        }
+        Ok(self.seen.clone())
     }
 }

@@ -10,12 +10,14 @@ pub fn assert_all_made_and_correct(outcome: &Outcome, starts: usize) {
     let Outcome { status, stdout, .. } = outcome;
     assert_eq!(*status, 0, "{stdout}");
 
-    let planned = number_after(stdout, "\nfly.io's test has passed. Next: ");
+    let planned = number_after(stdout, " has passed. Next: ");
     assert!(planned > 0, "{stdout}");
     assert_eq!(starts, 1 + planned, "{stdout}");
 
     let last_line = stdout.lines().last().unwrap();
-    let correct = number_after(last_line, "1: passed · 1 node, 10 s at rate 5 · correct · correct in ");
+    assert!(last_line.starts_with("1: passed · 1 node, 10 s at rate 5 · correct · "), "{stdout}");
+
+    let correct = number_after(last_line, " · correct in ");
     assert_eq!(correct, planned, "{stdout}");
 
     let (_, row) = stdout.rsplit_once(" further runs      ").unwrap();

@@ -22,6 +22,10 @@ pub(super) struct FurtherRuns {
     pub(super) unknown: u64,
     /// Why those runs have no verdict: the kind of each cause, and its text.
     causes: Vec<(ReasonKind, String)>,
+    /// The run that is stored, of those that had no verdict at first. It is best if its node was silent.
+    pub(super) doubtful: Option<(Judgement, FailingRun)>,
+    /// The runs that had no verdict at first, and were correct with more time.
+    pub(super) repeated: u64,
     /// The runs that failed at first, but not with more time to recover.
     pub(super) late: u64,
     /// The runs that lacked availability at first, but not without latency.
@@ -30,6 +34,8 @@ pub(super) struct FurtherRuns {
     pub(super) failure: Option<FailingRun>,
     /// The failures that their second chance has neither cleared nor confirmed.
     pub(super) undecided: Vec<FailingRun>,
+    /// How many of the runs that gave a second chance fell behind.
+    pub(super) behind: usize,
     /// Why not all runs were made.
     pub(super) limit: Option<String>,
     pub(super) signal: Option<i32>,
@@ -80,7 +86,19 @@ impl FurtherRuns {
     /// Notes a run that has had a second chance for this judgement, and has not failed again.
     fn excuse(&mut self, first: Judgement) {
         self.late += u64::from(first == Judgement::MaybeLate);
+        self.repeated += u64::from(matches!(first, Judgement::Silent | Judgement::Unknown));
         self.unavailable += u64::from(first == Judgement::Unavailable);
+    }
+
+    /// Keeps a run without a verdict, since it may show a rare deadlock.
+    fn keep(&mut self, judgement: Judgement, run: FailingRun) {
+        let rank = |judgement, run: &FailingRun| (judgement != Judgement::Silent, run.number);
+        let is_better =
+            self.doubtful.as_ref().is_none_or(|(kept, other)| rank(judgement, &run) < rank(*kept, other));
+
+        if is_better && matches!(judgement, Judgement::Silent | Judgement::Unknown) {
+            self.doubtful = Some((judgement, run));
+        }
     }
 
     fn fail(&mut self, run: FailingRun) {
@@ -108,7 +126,7 @@ impl Evidence {
 }
 
 /// Returns the plan of the further run with this number.
-fn plan_of(mut test: Test, passed: &Plan, number: u64) -> Plan {
+pub(super) fn plan_of(mut test: Test, passed: &Plan, number: u64) -> Plan {
     test.options.seed = Some(passed.cluster.seed.wrapping_add(number).to_string());
 
     let mut plan = Plan::new(&test).expect("the options of a challenge are valid");

@@ -15,7 +15,9 @@ use crate::{
     arguments::Plan,
     challenge::{
         definitions::Challenge,
-        judgement::{Judgement, REAL_TIME_PATIENCE_S, SecondChance, has_impossible_result, with_latency},
+        judgement::{
+            Judgement, REAL_TIME_PATIENCE_S, SecondChance, fell_behind, has_impossible_result, with_latency,
+        },
     },
     summary::count,
     test::real_time::{Draft, Supervisor, runs_like},
@@ -72,12 +74,12 @@ pub(super) fn make(
         }
     }
     if suspects.is_empty() || results.failure.is_some() || signal.is_some() {
-        results.undecided.extend(suspects.into_iter().map(|suspect| suspect.run));
+        judge_again(suspects, Vec::new(), &mut results);
         return Ok(results);
     }
 
     println!(
-        "{} failed. A slow solution may do that, so they are repeated with {REAL_TIME_PATIENCE_S} s to recover, or without latency.\n",
+        "{} failed or had no verdict. That can happen to a slow solution, so they are repeated with {REAL_TIME_PATIENCE_S} s to recover, or without latency.\n",
         count(suspects.len(), "run")
     );
 
@@ -85,6 +87,7 @@ pub(super) fn make(
     let copies = (0..runs).zip(plans.iter().cycle()).map(|(_, numbered)| numbered.clone());
     let Batch { ended, signal } = Batch::run(copies.collect(), start)?;
 
+    results.behind = ended.iter().filter(|ended| fell_behind(ended.run.evidence.run())).count();
     judge_again(suspects, ended, &mut results);
     Ok(FurtherRuns { signal, ..results })
 }
@@ -99,8 +102,13 @@ fn judge_again(suspects: Vec<Ended>, mut repetitions: Vec<Ended>, results: &mut 
             SecondChance::Cleared => {
                 results.valid += 1;
                 results.excuse(judgement);
+                results.keep(judgement, run);
             }
             SecondChance::Failed(position) => results.fail(own.swap_remove(position).run),
+            SecondChance::Undecided if judgement == Judgement::Unknown => {
+                results.add_unknown(run.evidence.run());
+                results.keep(judgement, run);
+            }
             SecondChance::Undecided => results.undecided.push(run),
         }
     }
@@ -152,7 +160,7 @@ impl Ended {
         // The nodes have started before. If they don't now, the other runs are in their way, as with a fixed port.
         let is_cut_off = supervisor.is_stopped() && !has_impossible_result(&record.run);
         let says_nothing = is_cut_off || record.run.set_up_failed;
-        let judgement = if says_nothing { Judgement::Unknown } else { Judgement::beside_others(&record.run) };
+        let judgement = if says_nothing { Judgement::Unknown } else { Judgement::in_real_time(&record.run) };
 
         let evidence = Evidence::RealTime(Box::new((draft, record)));
         Ok(Some(Self { judgement, run: FailingRun { number, plan, evidence } }))

@@ -98,12 +98,16 @@ fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<
             results.valid += 1;
             results.excuse(earlier.unwrap_or(judgement));
         }
-        Judgement::Unknown => results.add_unknown(&run.run),
+        Judgement::Unknown => {
+            results.add_unknown(&run.run);
+            results
+                .keep(judgement, FailingRun { number, plan, evidence: Evidence::Simulated(Box::new(run)) });
+        }
         Judgement::TooLarge => {
             results.unknown += 1;
             results.limit.get_or_insert_with(|| first_reason(&run.run));
         }
-        Judgement::Wrong | Judgement::MaybeLate | Judgement::Unavailable => {
+        Judgement::Wrong | Judgement::MaybeLate | Judgement::Silent | Judgement::Unavailable => {
             let run = FailingRun { number, plan, evidence: Evidence::Simulated(Box::new(run)) };
             if is_undecided { results.undecided.push(run) } else { results.fail(run) }
         }

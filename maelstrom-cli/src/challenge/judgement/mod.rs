@@ -33,8 +33,10 @@ pub(super) enum Judgement {
     TooLarge,
     /// Its results are right, but some operations did not succeed.
     Unavailable,
-    /// It has failed, but the final reads may have come too early, or a busy machine may have caused timeouts.
+    /// It has failed, but the final reads may have come too early.
     MaybeLate,
+    /// A node has stopped answering, or has ended at a timeout. It may only have been slow.
+    Silent,
     Wrong,
 }
 
@@ -52,6 +54,8 @@ impl Judgement {
             Self::Wrong
         } else if failed.iter().any(|name| *name != AVAILABILITY) {
             if has_final_reads { Self::MaybeLate } else { Self::Wrong }
+        } else if has_hanging_node(run) {
+            Self::Silent
         } else if !failed.is_empty() {
             Self::Unavailable
         } else if run.verdict() == Verdict::Valid {
@@ -61,34 +65,45 @@ impl Judgement {
         }
     }
 
-    /// Judges a run that has shared the machine with others. A node may end at a timeout that those have caused.
-    pub(super) fn beside_others(run: &Run) -> Self {
+    /// Judges a run of processes. A node may end at a timeout that a busy machine has caused, but only that excuses its silence:
+    /// another run would not show a rare deadlock again.
+    pub(super) fn in_real_time(run: &Run) -> Self {
         let has_timed_out = !run.problems.is_empty() && run.has_only_problems_of_time();
 
         match Self::of(run) {
-            Self::Wrong if fell_behind(run) && has_timed_out && !has_impossible_result(run) => {
-                Self::MaybeLate
-            }
+            Self::Wrong if fell_behind(run) && has_timed_out && !has_impossible_result(run) => Self::Silent,
+            Self::Silent if !fell_behind(run) => Self::Wrong,
             judgement => judgement,
         }
     }
 
     pub(super) fn is_failure(self) -> bool {
-        matches!(self, Self::Unavailable | Self::MaybeLate | Self::Wrong)
+        matches!(self, Self::Unavailable | Self::MaybeLate | Self::Silent | Self::Wrong)
     }
 
-    /// Returns the test that has to fail too, if a slow and correct solution could get this judgement in a further run.
+    /// Whether a busy machine can explain that this run has this judgement.
+    pub(super) fn is_excused(self, run: &Run) -> bool {
+        match self {
+            Self::Wrong => false,
+            Self::MaybeLate => fell_behind(run) && run.lateness.is_near_final_reads,
+            _ => fell_behind(run),
+        }
+    }
+
+    /// Returns the test that has to decide, if a slow and correct solution could get this judgement in a further run.
     pub(super) fn second_chance(self, challenge: &Challenge, passed: &Test) -> Option<Test> {
         match self {
             // fly.io demands availability only without latency.
             Self::Unavailable => Some(passed.clone()),
-            Self::MaybeLate => Some(with_patience(with_latency(challenge, passed))),
-            _ => None,
+            Self::MaybeLate | Self::Silent | Self::Unknown => {
+                Some(with_patience(with_latency(challenge, passed)))
+            }
+            Self::Valid | Self::TooLarge | Self::Wrong => None,
         }
     }
 }
 
-/// What the repetitions of a failing run have shown.
+/// What the repetitions of a doubtful run have shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SecondChance {
     Cleared,
@@ -100,10 +115,9 @@ pub(super) enum SecondChance {
 impl SecondChance {
     pub(super) fn of(first: Judgement, repetitions: &[(Judgement, &Run)]) -> Self {
         let has_no_excuse = |(judgement, run): &(Judgement, &Run)| match judgement {
-            Judgement::Wrong => true,
             // Only then was it repeated without latency.
             Judgement::Unavailable => first == Judgement::Unavailable && !fell_behind(run),
-            _ => judgement.is_failure() && !fell_behind(run),
+            _ => judgement.is_failure() && !judgement.is_excused(run),
         };
         let judgements = || repetitions.iter().map(|(judgement, _)| *judgement);
 
@@ -119,6 +133,10 @@ impl SecondChance {
 
 pub(super) fn has_impossible_result(run: &Run) -> bool {
     run.check_results.iter().any(|(_, result)| Cause::Impossible.explains(result))
+}
+
+fn has_hanging_node(run: &Run) -> bool {
+    run.check_results.iter().any(|(_, result)| Cause::NoReply.explains(result))
 }
 
 pub(super) fn fell_behind(run: &Run) -> bool {
@@ -143,6 +161,8 @@ pub(super) fn allow_for_slow_polls(test: &mut Test) {
 }
 
 pub(super) fn with_patience(mut test: Test) -> Test {
+    allow_for_slow_polls(&mut test);
+
     if test.simulate {
         test.options.client_timeout = Some(PATIENCE_S.to_string());
         test.options.recovery_time = Some(PATIENCE_S.to_string());

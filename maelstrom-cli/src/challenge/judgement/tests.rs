@@ -30,9 +30,30 @@ fn with_final_read(workload: &str, write: &str, value: &str) -> Run {
     recorded(workload, &[write, &read])
 }
 
-fn behind(mut run: Run) -> Run {
+fn behind_at_first(mut run: Run) -> Run {
     run.warn([Warning { text: String::new(), kind: WarningKind::FellBehind }]);
     run
+}
+
+fn behind(mut run: Run) -> Run {
+    run.lateness.is_near_final_reads = true;
+    behind_at_first(run)
+}
+
+#[test]
+fn only_a_run_that_fell_behind_may_have_a_silent_node() {
+    let silent = || {
+        let mut run = with_final_read("broadcast", BROADCAST, "[1]");
+        run.check_results.push(("replies".to_owned(), Cause::NoReply.unknown(String::new())));
+        run
+    };
+
+    assert_eq!(Judgement::in_real_time(&silent()), Wrong);
+    assert_eq!(Judgement::in_real_time(&behind_at_first(silent())), Silent);
+
+    // A simulation shows the same silence again, unless the node was only slow.
+    assert_eq!(Judgement::of(&silent()), Silent);
+    assert_eq!(SecondChance::of(Silent, &[(Silent, &silent())]), SecondChance::Failed(0));
 }
 
 #[test]
@@ -56,7 +77,7 @@ fn lateness_explains_what_a_final_read_lacks_but_not_what_it_invents() {
         let explanations = run.explanations();
 
         assert_eq!(Judgement::of(&run), expected, "{explanations:?}");
-        assert_eq!(Judgement::beside_others(&behind(run)), expected, "{explanations:?}");
+        assert_eq!(Judgement::in_real_time(&behind(run)), expected, "{explanations:?}");
     }
 }
 
@@ -66,7 +87,7 @@ fn a_failure_stands_until_a_repetition_has_cleared_it() {
     let second_chance = |runs: &[Run]| {
         SecondChance::of(
             MaybeLate,
-            &runs.iter().map(|run| (Judgement::beside_others(run), run)).collect::<Vec<_>>(),
+            &runs.iter().map(|run| (Judgement::in_real_time(run), run)).collect::<Vec<_>>(),
         )
     };
     let unknown = || recorded("broadcast", &[BROADCAST]);
@@ -75,6 +96,7 @@ fn a_failure_stands_until_a_repetition_has_cleared_it() {
     assert_eq!(second_chance(&[unknown()]), SecondChance::Undecided);
     assert_eq!(second_chance(&[read("[1]"), behind(read("[]"))]), SecondChance::Undecided);
     assert_eq!(second_chance(&[read("[1]"), read("[]")]), SecondChance::Failed(1));
+    assert_eq!(second_chance(&[behind_at_first(read("[]"))]), SecondChance::Failed(0));
     assert_eq!(second_chance(&[behind(read("[1 7]"))]), SecondChance::Failed(0));
 
     let unavailable = |first| SecondChance::of(first, &[(Unavailable, &unknown())]);

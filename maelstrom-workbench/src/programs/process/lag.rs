@@ -5,7 +5,10 @@ use std::time::Duration;
 use rustix::process::Pid;
 
 use super::activity::scheduling_of;
-use crate::harness::record::{MessageBytes, Run, Warning, WarningKind};
+use crate::harness::{
+    record::{Lateness, MessageBytes, Run, Warning, WarningKind},
+    recovery::RECOVERY_TIME,
+};
 
 /// A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
@@ -17,22 +20,39 @@ const MAX_TOTAL: Duration = Duration::from_secs(2);
 const STORM_RATE: u64 = 2_000;
 const STORM_PER_OPERATION: f64 = 100.0;
 
+/// The longest of some delays, and their sum.
+#[derive(Default)]
+struct Delays {
+    longest: Duration,
+    total: Duration,
+}
+
 /// The delays of a run.
 #[derive(Debug, Default)]
 pub(super) struct Lag {
-    /// The longest time by which the backend missed a deadline, and the sum of all.
-    longest: Duration,
-    total: Duration,
+    /// When the backend has noticed that it missed a deadline, and by how much.
+    missed: Vec<(Duration, Duration)>,
     /// The longest time that a node has waited for a processor in all, with its name.
     starved: Option<(Duration, String)>,
 }
 
+impl Delays {
+    fn of(delays: impl IntoIterator<Item = Duration>) -> Self {
+        let add = |sum: Self, delay| Self { longest: sum.longest.max(delay), total: sum.total + delay };
+
+        delays.into_iter().filter(|delay| *delay >= MIN_DELAY).fold(Self::default(), add)
+    }
+
+    fn distort(&self, time: Duration) -> bool {
+        self.longest >= MAX_DELAY || is_much(self.total, time)
+    }
+}
+
 impl Lag {
     /// Records by how much the backend has missed a deadline.
-    pub(super) fn missed_by(&mut self, delay: Duration) {
+    pub(super) fn missed_by(&mut self, now: Duration, delay: Duration) {
         if delay >= MIN_DELAY {
-            self.longest = self.longest.max(delay);
-            self.total += delay;
+            self.missed.push((now, delay));
         }
     }
 
@@ -43,15 +63,24 @@ impl Lag {
         }
     }
 
-    /// Returns by how much a message may have been delayed in a run of this length.
-    pub(super) fn lateness(&self, run: Duration) -> Duration {
+    /// Returns what a busy machine may have done to a run of this length, whose final reads began at this time.
+    pub(super) fn lateness(&self, run: Duration, final_reads: Option<Duration>) -> Lateness {
         // A longer wait for a processor would have delayed a reply, and the run would have fallen behind.
-        let of_nodes = if self.much_starved(run).is_some() { MAX_DELAY } else { Duration::ZERO };
-        self.longest.max(of_nodes)
+        let is_starved = self.much_starved(run).is_some();
+        let of_nodes = if is_starved { MAX_DELAY } else { Duration::ZERO };
+
+        // Nodes make up for an earlier delay within a recovery. The system does not tell when a node has waited.
+        let near = final_reads.map(|time| time.saturating_sub(RECOVERY_TIME));
+        let is_late = |since| self.delays_since(since).distort(run.saturating_sub(since));
+
+        Lateness {
+            of_message: self.delays_since(Duration::ZERO).longest.max(of_nodes),
+            is_near_final_reads: is_starved || near.is_some_and(is_late),
+        }
     }
 
-    fn is_late(&self, run: Duration) -> bool {
-        self.longest >= MAX_DELAY || is_much(self.total, run)
+    fn delays_since(&self, since: Duration) -> Delays {
+        Delays::of(self.missed.iter().filter(|(time, _)| *time >= since).map(|(_, delay)| *delay))
     }
 
     fn much_starved(&self, run: Duration) -> Option<&(Duration, String)> {
@@ -60,25 +89,23 @@ impl Lag {
 
     /// Returns the warning for a run of this length, if it fell behind. Takes the times for which its clients have waited.
     pub(super) fn warning(&self, run: Duration, waits: &[Duration]) -> Option<String> {
-        let mut of_clients = Self::default();
-        for wait in waits {
-            of_clients.missed_by(*wait);
-        }
+        let own = self.delays_since(Duration::ZERO);
+        let of_clients = Delays::of(waits.iter().copied());
 
-        let evidence = if self.is_late(run) {
-            let (longest, total) = (self.longest.as_secs_f64(), self.total.as_secs_f64());
+        let evidence = if own.distort(run) {
+            let (longest, total) = (own.longest.as_secs_f64(), own.total.as_secs_f64());
             format!("the workbench was up to {longest:.2} s late, and {total:.1} s in all")
         } else {
             // A thread that serves nothing may wait for long, as the monitor of Go's runtime does.
             let (time, node) =
-                self.much_starved(run).filter(|_| waits.is_empty() || of_clients.is_late(run))?;
+                self.much_starved(run).filter(|_| waits.is_empty() || of_clients.distort(run))?;
             format!("{node} waited {:.1} s for a processor", time.as_secs_f64())
         };
 
         let opening = Warning::FELL_BEHIND;
         Some(format!(
             "{opening}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
-             close other programs, use fewer nodes, or send fewer requests"
+             close other programs"
         ))
     }
 }
@@ -94,6 +121,13 @@ pub(super) fn waits_of_clients(run: &Run) -> Vec<Duration> {
         invocations.filter_map(|(invocation, completion)| completion?.time.checked_sub(invocation.time));
 
     waits.map(Duration::from_nanos).collect()
+}
+
+/// Returns when the final reads of a run began, by the clock of the backend.
+pub(super) fn start_of_final_reads(run: &Run) -> Option<Duration> {
+    let first = run.history.outline().operations().iter().find(|entry| entry.is_final)?;
+
+    Some(run.history_start + Duration::from_nanos(first.time))
 }
 
 /// Adds to the warning of a run that fell behind that its own messages may be the cause.
@@ -131,7 +165,7 @@ mod tests {
 
     fn after(count: usize, delay_ms: u64) -> Option<String> {
         let mut lag = Lag::default();
-        (0..count).for_each(|_| lag.missed_by(Duration::from_millis(delay_ms)));
+        (0..count).for_each(|_| lag.missed_by(RUN, Duration::from_millis(delay_ms)));
         lag.warning(RUN, &[])
     }
 
@@ -157,12 +191,26 @@ mod tests {
     #[test]
     fn a_thread_that_delays_no_reply_only_makes_latencies_doubtful() {
         let mut lag = Lag::default();
-        lag.missed_by(Duration::from_millis(435));
-        assert_eq!(lag.lateness(RUN), Duration::from_millis(435));
+        lag.missed_by(RUN, Duration::from_millis(435));
+        assert_eq!(lag.lateness(RUN, None).of_message, Duration::from_millis(435));
 
         lag.starved("n0", Duration::from_secs(7));
         assert_eq!(lag.warning(RUN, &[Duration::from_millis(160); 10]), None);
         assert!(lag.warning(RUN, &[Duration::from_millis(160); 30]).is_some());
-        assert_eq!(lag.lateness(RUN), MAX_DELAY);
+        assert_eq!(lag.lateness(RUN, None).of_message, MAX_DELAY);
+    }
+
+    #[test]
+    fn a_delay_is_near_the_final_reads_from_one_recovery_before_them() {
+        let is_near = |seconds: &[u64], delay_ms| {
+            let mut lag = Lag::default();
+            for second in seconds {
+                lag.missed_by(Duration::from_secs(*second), Duration::from_millis(delay_ms));
+            }
+            lag.lateness(Duration::from_secs(31), Some(Duration::from_secs(30))).is_near_final_reads
+        };
+
+        assert_eq!([1, 19, 20, 31].map(|second| is_near(&[second], 1_500)), [false, false, true, true]);
+        assert_eq!([5, 6].map(|count| is_near(&vec![25; count], 400)), [false, true]);
     }
 }

@@ -166,7 +166,8 @@ impl Cluster<'_> {
 
         let text = format!(
             "a node seems to hang: after the run, {} got no reply to {TRIES} more tries in {} s without faults.\n\
-             Look for a deadlock, or for a lost message that is never sent again. If the node needs longer, raise `recovery_time`.\n\
+             Look for a deadlock, or for a lost message that is never sent again.\n\
+             If the node needs longer, raise `recovery_time`. \
              If it may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`",
             format::list(&requests, "and"),
             length.as_secs()

@@ -22,7 +22,7 @@ use super::{
     Crash,
     activity::activity_of_all,
     interrupt::Interrupt,
-    lag::{Lag, time_without_processor, waits_of_clients},
+    lag::{Lag, start_of_final_reads, time_without_processor, waits_of_clients},
     lines::Fill,
     node::{NodeProcess, Pipe},
     start_delay::StartDelay,
@@ -221,7 +221,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         let now = self.start.elapsed();
         let due = self.deadline().max(self.lag_measured_at);
 
-        self.lag.missed_by(now.saturating_sub(due));
+        self.lag.missed_by(now, now.saturating_sub(due));
         self.lag_measured_at = now;
     }
 
@@ -243,7 +243,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         }
 
         let run = &mut self.cluster.recording.run;
-        run.lateness = self.lag.lateness(run.duration);
+        run.lateness = self.lag.lateness(run.duration, start_of_final_reads(run));
 
         if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
             self.cluster.recording.warn(WarningKind::FellBehind, warning);

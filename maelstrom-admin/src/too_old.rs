@@ -7,9 +7,6 @@ use std::fmt::{self, Display};
 
 use maelstrom::Error;
 
-/// The release through which an older service has to go.
-const LAST_RELEASE: &str = "e0a0b1f3";
-
 /// The refusal of a peer that is too old. Its text has the evidence and the advice, and no subject.
 #[derive(Clone, Debug)]
 pub struct TooOld {
@@ -32,8 +29,8 @@ impl Display for TooOld {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "is of a release that is too old ({:.200}): upgrade all hosts and node programs to release {LAST_RELEASE} first, or stop the \
-             whole service and start it with this release",
+            "is of a release that is too old ({:.200}): upgrade all hosts and node programs to the release that the changelog names \
+             first, or stop the whole service and start it with this release",
             self.evidence
         )
     }

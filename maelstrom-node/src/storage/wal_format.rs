@@ -132,7 +132,7 @@ pub(super) enum Remedy {
     OnlyBackup,
     /// The file opens after a cut at the damage, without the later writes. The manual has the conditions, so the error gives no command.
     Cut,
-    /// Like [`Cut`](Self::Cut), but it may be no damage: a start of 4d3c36ea truncates before it has erased an incomplete line's beginning,
+    /// Like [`Cut`](Self::Cut), but it may be no damage: an older runtime truncates before it has erased an incomplete line's beginning,
     /// and a power loss then leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
     CutOrRepeatStart,
 }
@@ -153,7 +153,7 @@ impl fmt::Display for Unreadable {
                     }
                     Remedy::Cut => "",
                     Remedy::CutOrRepeatStart => {
-                        ". Only if the power failed while a program of release 4d3c36ea was starting, no write is lost: start that \
+                        ". Only if the power failed while a program with an older runtime was starting, no write is lost: start that \
                          program once more, and stop it"
                     }
                 };

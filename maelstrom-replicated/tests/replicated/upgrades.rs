@@ -150,7 +150,8 @@ fn a_member_that_is_too_old_is_refused_with_advice() {
         let refusal =
             format!("{restarted} can't form a cluster with {old}: it is of a release that is too old");
         assert!(
-            rig.logs.contains(&refusal) && rig.logs.contains("e0a0b1f3 first, or stop the whole service")
+            rig.logs.contains(&refusal)
+                && rig.logs.contains("the changelog names first, or stop the whole service")
         );
     }
 }

@@ -83,7 +83,9 @@ fn a_peer_that_is_too_old_is_refused_with_advice() {
 
         let log = node.logs().concat();
         assert!(
-            log.contains("upgrade all nodes to release e0a0b1f3 first, or stop the whole service"),
+            log.contains(
+                "upgrade all nodes to the release that the changelog names first, or stop the whole service"
+            ),
             "{packet}: {log}"
         );
 

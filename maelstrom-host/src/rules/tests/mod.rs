@@ -294,7 +294,7 @@ fn a_report_that_says_less_than_the_last_release_is_refused_with_advice() {
         let text = error.text();
 
         assert!(text.starts_with("n1 is of a release that is too old") && text.contains(field), "{text}");
-        assert!(text.contains("e0a0b1f3 first, or stop the whole service"), "{text}");
+        assert!(text.contains("the changelog names first, or stop the whole service"), "{text}");
     }
 }
 

@@ -54,8 +54,8 @@ pub(crate) type Number = u64;
 pub(crate) const UNTRACKED: Number = 0;
 
 /// Why a peer is refused whose protocol has no groups. Its changes would be merged in pieces.
-pub(crate) const TOO_OLD: &str = "the sender's release of gossip is too old for this node: upgrade all nodes to release e0a0b1f3 \
-                                  first, or stop the whole service to upgrade it";
+pub(crate) const TOO_OLD: &str = "the sender's release of gossip is too old for this node: upgrade all nodes to the release \
+                                  that the changelog names first, or stop the whole service to upgrade it";
 
 pub(crate) type Reports = Vec<(NodeId, Report)>;
 

@@ -1,4 +1,4 @@
-//! A replicated key-value store beside etcd and beside an earlier release, each with three members on loopback and with synced disks:
+//! A replicated key-value store beside etcd and beside a baseline commit, each with three members on loopback and with synced disks:
 //! `cargo bench -p host-tests --bench etcd`. With the argument `endurance`, ours and etcd are under full load for five minutes instead.
 //!
 //! `DIRECTORY` is where the clusters keep their data, in a folder `maelstrom-benchmark`. If it is on a block device, the figures for

@@ -18,7 +18,7 @@ trials![
     a_host_that_is_too_old_stops_no_running_service: both,
 ];
 
-const ADVICE: &str = "to release e0a0b1f3 first, or stop the whole service";
+const ADVICE: &str = "to the release that the changelog names first, or stop the whole service";
 /// What the hosts of the first release with replication said to each other, and to clients.
 const REPORT: &str = r#"{"node":"n2","node_ids":["n1","n2"],"host":"old","started":1,"state":"running","restarts":0,
     "disk_bytes":0,"takes_requests":true,"member":null}"#;

@@ -1,7 +1,7 @@
 //! The one rule for members, hosts and node programs that are too old.
 //!
-//! A service upgrades one member at a time only from the last release. So whatever that release always says is required of a peer, and has
-//! no default. A peer that does not say it is refused, since a guess could be wrong.
+//! A service upgrades one member at a time only from the last release. So each field that the last release always sends is required, and has
+//! no default. A peer whose message lacks one is refused, since a guess could be wrong.
 
 use std::fmt::{self, Display};
 

@@ -18,7 +18,7 @@ use maelstrom::{
 /// Without a reply, the next attempt comes when the age of the call has doubled, within these bounds.
 const SHORTEST_WAIT: Duration = Duration::from_secs(3);
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(8);
-/// The same after an error.
+/// The bounds of the pause before the next attempt, after an error.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// With their pauses, these outlast the longest startup wait.

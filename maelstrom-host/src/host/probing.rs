@@ -1,8 +1,7 @@
 //! Takes each [probe](super::probe) through the clients' connection, and then through the node.
 //!
-//! The node gets a `$once` without a key. A member takes that to the leader's instance like any request. There the runtime of every
-//! release refuses it as malformed, without a handler, a write or a line in the log. A type of its own would reach the `#[fallback]` of a
-//! leader that is not upgraded yet.
+//! The node gets a `$once` without a key. A member takes that to the leader's instance like any request. There the runtime
+//! refuses it as malformed, without a handler, a write or a line in the log. A type of its own could reach the node's `#[fallback]`.
 
 use std::time::Duration;
 

@@ -21,7 +21,7 @@ pub struct HostStatus {
     pub takes_requests: bool,
     pub is_replicated: bool,
     pub leads: bool,
-    /// Always true: it answers [`PROBE`] itself. The clients of the last release read this.
+    /// Whether it answers [`PROBE`] itself. That is always true, but a client that is not upgraded yet reads the field.
     pub answers_probes: bool,
     /// The same for the request for its program's OpenAPI document.
     pub answers_openapi: bool,

@@ -27,7 +27,7 @@ use crate::{
 
 /// A leader is slow only if it loses this many comparisons in a row.
 const COMPARISONS: u32 = 3;
-/// Comparisons are at least this many times a commit apart, for which each of them pauses the service.
+/// Each comparison pauses the service for about one commit, so comparisons are at least the time of this many commits apart.
 const COMPARISON_SPACING: u32 = 10;
 
 struct Successor {

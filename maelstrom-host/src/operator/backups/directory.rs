@@ -68,7 +68,7 @@ fn write(mut file: Writer<impl Write>, data: &Snapshot) -> Result<Summary> {
     file.finish()
 }
 
-/// A member's folder is the only path that its operator may ever have typed.
+/// An operator may name a member's folder in place of its data directory, since `run` asks only for the folder.
 fn point_to_data(directory: &Path, error: Error) -> Error {
     let data = directory.join("data");
 

@@ -6,6 +6,10 @@ pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
 /// **Volatile fields are not undone.** So each field has to be listed, as durable, as volatile or as a part. An `async` handler commits
 /// its changes whenever it waits at an `.await`.
 ///
+/// A synchronous handler with `&self` and no context is a *read*, whose reply is not stored for retries. So is a successful handler with
+/// `&self` that only calls methods such as `ctx.unix_time()` and `ctx.sender()`, unless its caller has chosen an idempotency key. A handler
+/// that passes its context to another function is no read, so pass the time instead.
+///
 /// ```
 /// use maelstrom::{DurableMap, Error, Result, testing::TestNode};
 ///

@@ -52,7 +52,7 @@ impl Description {
     /// can add one. That includes a struct with `deny_unknown_fields`, although the node refuses them in a request.
     /// The body of a request allows no other fields, since a server refuses them.
     ///
-    /// A type that contains itself, and is `transparent` or `inline`, overflows the stack of `schemars`. That costs a node one failed start.
+    #[doc = include_str!("../../../../docs/openapi.md")]
     pub fn openapi(&self) -> Value {
         if let Some(service) = self.messages.wrapped {
             return Self::of(service).openapi();

@@ -18,6 +18,16 @@
 //!
 //! A parameter can have [`#[field(…)]`](parameter::field). The options of a whole block are in [`block::node`],
 //! [`block::handlers`] and [`block::protocol`].
+//!
+//! # In the editor
+//!
+//! With rust-analyzer, completion offers the annotations after `#[`, and their options within the parentheses. "Go to definition" and
+//! "find references" connect a handler with its typed calls, an `#[event]` with its `ctx.after`, and a protocol's method with its
+//! implementations. In the implementation of a protocol, type `fn` and a space to be offered the missing methods.
+//!
+//! rust-analyzer has two limits with every macro. It does not offer the quick fix "Implement missing members". And a rename does not
+//! reach a name that is spelt differently, such as the variant `FadeOut` of the event `fade_out`. The compiler then shows each place
+//! that is left.
 
 // Within rust-analyzer, the macro makes each annotation and option refer to its module here. That sets three rules:
 //

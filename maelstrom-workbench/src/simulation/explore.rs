@@ -24,9 +24,9 @@ const TWO_CLIENTS: &str = "two clients at one node; if the nodes rely on a singl
 
 impl<N: Node> Simulation<N> {
     /// Searches for a rare bug in a protocol. It makes up to `runs` runs as [`find`](Self::find) does, with more short runs between
-    /// them. Some of those take two freedoms, unless the test rules them out:
+    /// them. Some of those change the test in two more ways, unless the test rules them out:
     ///
-    /// | Freedom | Ruled out by |
+    /// | Change | Ruled out by |
     /// | --- | --- |
     /// | Messages of nodes and services overtake each other, within [`max_delay`](Self::max_delay). | [`ordered_links`](Self::ordered_links) |
     /// | Each node has two clients. | [`clients_per_node`](Self::clients_per_node), [`concurrency`](Self::concurrency) |

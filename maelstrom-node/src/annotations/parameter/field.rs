@@ -1,5 +1,8 @@
-//! Sets how a handler's parameter is read from the message and written to it. The options are serde's, and `#[serde(…)]` means the
-//! same. A path needs no quotation marks, and may begin with `Self`.
+//! Sets how a handler's parameter is read from the message and written to it. The options are serde's, and you can also write them
+//! in `#[serde(…)]`. A path needs no quotation marks, and may begin with `Self`.
+//!
+//! Two cases differ from serde's derive. An absent `Option` is `None` even with `deserialize_with`. And a flattened `Option` with only
+//! some of its required fields, or with a wrong one, is `malformed-request (12)` and not `None`.
 //!
 //! ```
 //! # use maelstrom::testing::{TestNode, json};

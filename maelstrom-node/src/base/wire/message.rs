@@ -87,6 +87,12 @@ impl<P> Message<P> {
     /// A node's generated payload enum also works in a loop of your own. It has a variant for each message and reply,
     /// tagged by `type` in snake case. Such a program has no timers or storage, and can't be simulated.
     ///
+    /// - To send a message that is no reply, build a [`Message`] whose [`Body`] has no `in_reply_to`. A name becomes a [`NodeId`] with
+    ///   `.into()`.
+    /// - Read a `Message` from one line, with `serde_json::from_str`. It can't be read from a stream or a `Value`.
+    /// - A borrowed parameter or reply gives the enum a lifetime. Write `EchoPayload<'static>` where you store one.
+    /// - A reply that borrows from the node, such as `&BTreeMap`, can be written but not read.
+    ///
     /// ```
     /// use std::io::{BufRead, Write};
     ///

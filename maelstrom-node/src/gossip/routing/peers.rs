@@ -24,7 +24,8 @@ pub enum Peers {
     /// Made by [`random`](Self::random).
     #[non_exhaustive]
     Random(usize),
-    /// Every node to those given to [`set_peers`](crate::gossip::Gossip::set_peers), and until then to all.
+    /// Every node to those given to [`set_peers`](crate::gossip::Gossip::set_peers), and until then to all. Changes use only
+    /// these links.
     Topology,
 }
 

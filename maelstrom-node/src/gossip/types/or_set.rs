@@ -152,7 +152,8 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
             return Claim::whole_if(delta.removed.iter().any(is_here));
         }
 
-        // An insertion into another entry can't stand in for those here, since that entry may end first.
+        // The new insertion may go to another entry of the key. If it replaced this entry's insertions of the element, removing that
+        // other entry would take the element out of this one too. So they stay.
         delta.removed.retain(|range| !is_here(range));
         Claim::None
     }

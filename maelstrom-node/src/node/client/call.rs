@@ -41,6 +41,9 @@ use crate::{
 /// [`deadline`](Self::deadline), [`read_only`](Self::read_only), [`at_most_once`](Self::at_most_once) and
 /// [`idempotency_key`](Self::idempotency_key).
 ///
+/// `S` says which fields of the reply hold the value. To await a `Call<T, S>` of any kind, a helper needs the bound
+/// `S: maelstrom::reply::Shape<T> + Unpin`.
+///
 /// ```
 /// use std::time::Duration;
 /// use maelstrom::{Context, NodeId, Result, testing::{TestNode, json}};

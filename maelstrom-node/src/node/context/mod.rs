@@ -190,8 +190,7 @@ impl<N: Node> Context<N> {
 
     /// Returns a new ULID: 48 bits of time and 80 random bits. It is unique without coordination, and sorted by time.
     ///
-    /// # Panics
-    /// After the year 10889.
+    /// The time wraps around in the year 10889.
     pub fn ulid(&self) -> Ulid {
         let millis_of = |time: Duration| u64::try_from(time.as_millis()).expect("the time in ms has 48 bits");
         let time = self.unix_time();

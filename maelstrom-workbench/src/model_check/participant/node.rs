@@ -179,7 +179,7 @@ impl RunningNode {
 
         let Some(init) = self.init.clone() else { return Ok(()) };
 
-        // The wall clock goes on. In traces of version 1 it did not, and their messages can contain it.
+        // The wall clock goes on across a restart. A trace of version 1 needs it to stand still, since its messages can contain the time.
         if beginning.outcome != Outcome::V1 {
             let passed = if is_first { self.now } else { self.now + DOWNTIME };
             self.next_start.epoch += passed;

@@ -161,8 +161,9 @@ pub mod buffer_bytes {}
 
 /// `rename = "old"` sets the field's name in messages and in the storage. It takes a string literal.
 ///
-/// A field with a new name starts empty, and does not gossip with earlier versions. So when you rename a field, give its old name here,
-/// and keep the option. Both a rolling upgrade and its rollback are then safe.
+/// Under a new name, a `durable` field makes the node refuse its stored data. Any other field starts empty, and does not gossip with nodes
+/// that have the old name. So when you rename a field, give its old name here, and keep the option. Both a rolling upgrade and its
+/// rollback are then safe.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }

@@ -1,6 +1,6 @@
 //! Checks for mistakes that Maelstrom's checkers can't see. They leave the verdict of each run as it is.
 //!
-//! `settled.rs` makes a short run that ends with reads at all nodes. `transactions.rs` and `commits.rs` look at histories.
+//! `settled.rs` makes a run that ends with reads at all nodes. `transactions.rs` and `commits.rs` look at histories.
 
 mod commits;
 mod settled;

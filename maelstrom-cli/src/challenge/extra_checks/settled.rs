@@ -1,4 +1,4 @@
-//! A short run without faults, in which all clients read after a long quiet time.
+//! A run without faults, in which all clients read after a long quiet time.
 //!
 //! fly.io's own runs can't show whether nodes agree in the end: they lack such reads, and a solution need not resend what a partition drops.
 

@@ -113,7 +113,7 @@ pub(crate) enum Origin {
         until: Duration,
         /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. A steps file says so.
         has_own_clients: bool,
-        /// Whether its faults were fitted to a short run. A steps file says so.
+        /// Whether its faults were fitted to a run of a few seconds. A steps file says so.
         fits_faults: bool,
         /// Whether its kills took turns, if that makes a difference. A steps file says so.
         kills_take_turns: bool,

@@ -42,7 +42,8 @@ pub struct OperationErrors {
 pub struct ErrorCount {
     /// How often it occurred.
     pub count: usize,
-    /// The error. Those whose texts differ in numbers only are counted together, with `…` in place of the numbers.
+    /// The error. Those whose texts differ in numbers only are counted together, with `…` in place of the numbers. So are all with
+    /// one code, under their most frequent text.
     pub error: OperationError,
 }
 
@@ -96,10 +97,10 @@ impl OperationErrors {
         }
         let with_errors = functions.into_iter().filter(|(_, (_, errors))| !errors.is_empty());
         with_errors
-            .map(|(f, (operations, errors))| {
-                let mut errors: Vec<_> = errors.into_values().collect();
-                errors.compact_sort_by_key(|error| Reverse(error.count));
-                Self { f: f.to_owned(), operations, errors }
+            .map(|(f, (operations, errors))| Self {
+                f: f.to_owned(),
+                operations,
+                errors: one_for_each_code(errors.into_values().collect()),
             })
             .collect()
     }
@@ -165,6 +166,26 @@ impl fmt::Display for OperationError {
     }
 }
 
+/// Joins the errors that have the same code, and puts the most frequent one first.
+fn one_for_each_code(mut errors: Vec<ErrorCount>) -> Vec<ErrorCount> {
+    // Within a code, an error with a text says more.
+    errors.compact_sort_by_key(|it| (it.error.code, it.error.text.is_empty(), Reverse(it.count)));
+
+    let join = |alike: &[ErrorCount]| {
+        let mut error = alike[0].error.clone();
+        if alike.len() > 1 {
+            error.text.insert_str(0, "for example, ");
+        }
+        ErrorCount { count: alike.iter().map(|it| it.count).sum(), error }
+    };
+    let has_same_code =
+        |one: &ErrorCount, other: &ErrorCount| one.error.code.is_some() && one.error.code == other.error.code;
+
+    let mut joined: Vec<_> = errors.chunk_by(has_same_code).map(join).collect();
+    joined.compact_sort_by_key(|it| (Reverse(it.count), it.error.name.clone()));
+    joined
+}
+
 fn code_of(name: &str) -> Option<i64> {
     // Maelstrom's codes are below 100; those without a name are `unknown`.
     let mut codes = (0..100).map(ErrorCode::from);
@@ -226,9 +247,25 @@ mod tests {
             ("cas", Kind::Info, ""),
         ]);
         expect![[r#"
-            5 of 5 `cas` did not succeed: 2 × error 22 (precondition-failed): current value … is not …; 1 × no reason given; 1 × error 22 (precondition-failed): the key is locked; 1 × other errors
+            5 of 5 `cas` did not succeed: 3 × error 22 (precondition-failed): for example, current value … is not …; 1 × no reason given; 1 × error `unknown`
             3 of 4 `read` did not succeed: 2 × no reply in time; 1 × malformed reply: it lacks the member `messages`"#]]
         .assert_eq(&written);
+    }
+
+    #[test]
+    fn one_code_is_one_error_whatever_its_texts() {
+        let written = errors(&[
+            ("send", Kind::Fail, r#"["precondition-failed", "[1] is not []"]"#),
+            ("send", Kind::Fail, r#"["precondition-failed", "[1 2] is not [1]"]"#),
+            ("send", Kind::Fail, r#"["precondition-failed", "[1 2] is not [1]"]"#),
+            ("send", Kind::Fail, r#"["precondition-failed", "[1 2 3] is not [1 2]"]"#),
+            ("send", Kind::Fail, r#"["precondition-failed", null]"#),
+            ("send", Kind::Info, r#"["unknown", "frozen", {"code": 1001}]"#),
+            ("send", Kind::Info, r#"["unknown", "frozen", {"code": 1002}]"#),
+            ("send", Kind::Info, r#"["unknown", "frozen", {"code": 1003}]"#),
+        ]);
+        expect!["8 of 8 `send` did not succeed: 5 × error 22 (precondition-failed): for example, [1 2] is not [1]; 1 × error 1001: frozen; 1 × error 1002: frozen; 1 × other errors"]
+            .assert_eq(&written);
     }
 
     #[test]

@@ -59,6 +59,10 @@ impl Workload for Kafka {
         Some(Domain::part(operations))
     }
 
+    fn has_many_final_operations(&self) -> bool {
+        true
+    }
+
     fn session(&self) -> Option<Box<dyn Session>> {
         Some(Box::<Client>::default())
     }

@@ -175,8 +175,8 @@ impl Phases {
         let history = &recording.run.history;
 
         // A log that may take that long for one poll may also take it for several final ones.
-        let has_polls = workload.name() == "kafka" && !config.compat;
-        let length = config.client_timeout.filter(|_| has_polls).unwrap_or_default().max(FINAL_PHASE_LIMIT);
+        let has_many = workload.has_many_final_operations() && !config.compat;
+        let length = config.client_timeout.filter(|_| has_many).unwrap_or_default().max(FINAL_PHASE_LIMIT);
         let time = recording.now..recording.now.saturating_add(length);
 
         let operations = FinalOperations::begin(workload, history, config.concurrency, streams, time);

@@ -107,6 +107,11 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
         "answers a peer" | "answers a peer without the id" | "answers itself" if name == "n0" => {
             send(name, "n1", &json!({"type": "ping", "msg_id": 1}));
         }
+        "omits the type for a peer" if name == "n0" => send(name, "n1", &json!({"in_reply_to": 1})),
+        "nests the type for a peer" if name == "n0" => {
+            send(name, "n1", &json!({"in_reply_to": 1, "value": {"type": "share"}}));
+        }
+        "omits the type for a service" => send(name, "lin-kv", &json!({"key": 0, "msg_id": 1})),
         "reads without an id" => send(name, "lin-kv", &json!({"type": "read", "key": 0})),
         "misnames a field of cas" => {
             send(name, "seq-kv", &json!({"type": "cas", "key": 0, "old": 1, "to": 2}));

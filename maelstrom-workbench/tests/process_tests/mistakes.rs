@@ -232,6 +232,7 @@ pub(crate) fn mistakes_in_handlers_are_named() {
         "misnames a field of cas",
         "misspells an option of cas",
         "invents a request to a service",
+        "omits the type for a service",
     ];
 
     expect![[r#"
@@ -263,6 +264,8 @@ pub(crate) fn mistakes_in_handlers_are_named() {
           n0 sent lin-kv a `cas` with `createIfNotExists`, which is ignored: the option of `cas` is called `create_if_not_exists`
         invents a request to a service: valid
           n0 sent lin-kv a request of type "get": the stores take `read`, `write` and `cas`, and lin-tso takes `ts`
+        omits the type for a service: valid
+          n0 sent lin-kv a request without a `type`: the stores take `read`, `write` and `cas`, and lin-tso takes `ts`
     "#]].assert_eq(&findings(&mistakes, "echo"));
 }
 
@@ -275,18 +278,26 @@ pub(crate) fn a_handler_that_blocks_the_reading_loop_is_named() {
 }
 
 pub(crate) fn mistakes_between_nodes_are_named() {
-    let found =
-        side_by_side(&["answers a peer", "answers a peer without the id", "answers itself"], |mistake| {
-            let outcome = run_on(options(2), mistake, "echo");
-            let headlines: Vec<&str> =
-                warnings(&outcome).iter().filter_map(|warning| warning.lines().next()).collect();
-            format!("{mistake}: {headlines:?}\n")
-        });
+    let mistakes = [
+        "answers a peer",
+        "answers a peer without the id",
+        "answers itself",
+        "omits the type for a peer",
+        "nests the type for a peer",
+    ];
+    let found = side_by_side(&mistakes, |mistake| {
+        let outcome = run_on(options(2), mistake, "echo");
+        let headlines: Vec<&str> =
+            warnings(&outcome).iter().filter_map(|warning| warning.lines().next()).collect();
+        format!("{mistake}: {headlines:?}\n")
+    });
 
     expect![[r#"
         answers a peer: []
         answers a peer without the id: ["n1 answered a `ping` of n0 without an integer `in_reply_to`: if the caller waits for this reply, copy its `msg_id` to `in_reply_to`"]
         answers itself: ["n1 sent its reply to another node's `ping` to itself: the `dest` of a reply is the `src` of its request"]
+        omits the type for a peer: ["n0 sent n1 a message without a `type`: give each body a string `type`, by which most libraries choose the handler"]
+        nests the type for a peer: ["n0 sent n1 a message without a `type`: give each body a string `type`, by which most libraries choose the handler"]
     "#]].assert_eq(&found.concat());
 }
 

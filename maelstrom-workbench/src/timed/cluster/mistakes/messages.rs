@@ -41,8 +41,10 @@ fn find_flaw(service: &str, body: &Value) -> Option<(String, &'static str)> {
             return Some(("a reply".to_owned(), "do not reply to replies"));
         }
         _ => {
-            let what =
-                format!("a request of type {}", format::value(body.get("type").unwrap_or(&Value::Null)));
+            let what = match body.get("type") {
+                Some(kind) => format!("a request of type {}", format::value(kind)),
+                None => "a request without a `type`".to_owned(),
+            };
             return Some((what, "the stores take `read`, `write` and `cas`, and lin-tso takes `ts`"));
         }
     };

@@ -7,7 +7,7 @@
 //! | --- | --- |
 //! | `invalid_line.rs` | lines that are not messages |
 //! | `messages.rs` | messages that can't mean what their sender wanted |
-//! | `peers.rs` | replies between nodes that can't complete their calls |
+//! | `peers.rs` | messages between nodes without a type, and replies that can't complete their calls |
 //! | `replies.rs`, `strays.rs` | replies to clients that reach no request |
 //! | `silence.rs` | requests that are never answered |
 //! | `symptoms.rs` | what only a whole run shows: nothing but crashes, mostly time-outs |

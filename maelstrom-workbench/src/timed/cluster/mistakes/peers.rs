@@ -1,4 +1,4 @@
-//! Replies between nodes that can't complete their calls.
+//! Messages between nodes that have no type, and replies that can't complete their calls.
 //!
 //! Such a mistake is in every reply of its type, so the first messages of a run suffice, and the others need no parsing.
 
@@ -39,13 +39,17 @@ impl PeerCalls {
         line: &str,
         names: &[String],
     ) -> Option<Mistake> {
+        // This needs no parsing, so it also finds a message that is rare.
+        if !line.contains(r#""type""#) {
+            return Some(untyped(node, &names[dest]));
+        }
         if self.examined == MAX_MESSAGES || line.len() > MAX_BYTES {
             return None;
         }
         self.examined += 1;
 
-        let body = body_of(line).unwrap_or_default();
-        let kind = type_of(&body)?;
+        let body = body_of(line)?;
+        let Some(kind) = type_of(&body) else { return Some(untyped(node, &names[dest])) };
 
         let Some(request) = kind.strip_suffix("_ok") else {
             if has_integer(&body, "msg_id") {
@@ -70,6 +74,11 @@ impl PeerCalls {
         };
         Some(mistake)
     }
+}
+
+fn untyped(node: usize, dest: &str) -> Mistake {
+    let fix = "give each body a string `type`, by which most libraries choose the handler";
+    Mistake::new(node, format!("sent {dest} a message without a `type`"), fix)
 }
 
 fn has_integer(body: &Value, name: &str) -> bool {

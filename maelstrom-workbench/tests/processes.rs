@@ -86,6 +86,9 @@ fn main() {
         startup::requests_wait_for_a_restarted_node,
         mistakes::mistakes_in_the_handshake_are_named,
         mistakes::a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_none,
+        mistakes::nodes_that_compute_at_their_start_do_not_use_up_its_time,
+        mistakes::a_wait_for_a_processor_is_no_mistake_at_a_restart,
+        mistakes::a_node_that_the_terminal_has_stopped_is_named_and_not_waited_for,
         mistakes::mistakes_in_writing_lines_are_named,
         mistakes::mistakes_in_addresses_and_ids_are_named,
         mistakes::mistakes_in_handlers_are_named,
@@ -243,10 +246,12 @@ fn problems(outcome: &Outcome) -> Vec<&str> {
     outcome.run.problems.iter().map(|problem| problem.text.as_str()).collect()
 }
 
-/// Returns the warnings, without that of a busy machine.
+/// Returns the warnings, without those of a busy machine.
 fn warnings(outcome: &Outcome) -> Vec<&str> {
-    let warnings = outcome.run.warnings.iter().map(String::as_str);
-    warnings.filter(|warning| !warning.starts_with("the run fell behind")).collect()
+    let kinds = [WarningKind::FellBehind, WarningKind::LateInit, WarningKind::LateSetUp];
+    let of_machine = kinds.map(|kind| outcome.run.warning(kind).map_or_default(|warning| warning.text));
+
+    outcome.run.warnings.iter().filter(|text| !of_machine.contains(text)).map(String::as_str).collect()
 }
 
 fn count(outcome: &Outcome, kind: Kind) -> usize {

@@ -70,7 +70,7 @@ pub(crate) fn init_line(src: &str, node: &str, nodes: &[impl Serialize]) -> Stri
 }
 
 impl Stage {
-    /// How long a timed run waits for the reply.
+    /// How long Maelstrom waits for the reply.
     pub(crate) fn timeout(self) -> Duration {
         match self {
             Self::Init => Duration::from_secs(10),

@@ -23,13 +23,14 @@ const SINGLE_MODULES: [&str; 3] = ["diagnosis", "simulation", "public"];
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
-const COORDINATORS: [&str; 14] = [
+const COORDINATORS: [&str; 15] = [
     "injection.rs",
     "judging.rs",
     "live.rs",
     "repetitions.rs",
     "requests.rs",
     "routing.rs",
+    "starts.rs",
     "stepping.rs",
     "actions.rs",
     "checks.rs",

@@ -4,9 +4,10 @@
 use std::{
     io::{self, BufRead, Write},
     process, thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
+use rustix::process::{Signal, kill_current_process_group};
 use serde_json::{Value, json};
 use test_support::node_output::{send, write_line};
 
@@ -85,6 +86,15 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
             starve(if request["body"]["type"] == "init" { 13 } else { 8 });
             write_line(&reply.to_string());
         }
+        "computes" => {
+            let start = Instant::now();
+            while start.elapsed() < Duration::from_secs(12) {
+                thread::yield_now();
+            }
+            write_line(&reply.to_string());
+        }
+        // This is what the system does then.
+        "reads the terminal" => kill_current_process_group(Signal::TTIN).unwrap(),
         "omits the id, and is starved" => {
             answer(request, "omits the id", unflushed);
             starve(3);

@@ -4,14 +4,17 @@ use std::env;
 
 use expect_test::expect;
 use maelstrom_workbench::{
+    __private::WarningKind,
     OperationErrors,
     cluster::ClusterOptions,
+    journal::EventKind,
+    nemesis::Nemesis,
     process::{Outcome, Processes},
-    workload::{Broadcast, Workload},
+    workload::{Broadcast, Echo, Workload},
 };
 
 use super::side_by_side;
-use crate::{ShortEcho, ms, options, problems, warnings};
+use crate::{ShortEcho, long_enough, ms, options, problems, warnings};
 
 fn run(mistake: &str, kind: &str, compat: bool) -> Outcome {
     run_on(ClusterOptions { compat, ..options(1) }, mistake, kind)
@@ -112,6 +115,7 @@ pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_no
 
     assert!(!in_init.run.set_up_failed, "{:?}", problems(in_init));
     assert!(!in_topology.run.set_up_failed, "{:?}", problems(in_topology));
+    assert!(in_topology.run.warning(WarningKind::LateSetUp).is_some(), "{:?}", in_topology.run.warnings);
 
     // A workbench that is seconds late can read the reply before it looks at the time.
     let was_late =
@@ -120,6 +124,42 @@ pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_no
 
     let first = problems(with_mistake)[0];
     assert!(first.starts_with("n0 replied to c0 without `in_reply_to`"), "{first}");
+}
+
+pub(crate) fn nodes_that_compute_at_their_start_do_not_use_up_its_time() {
+    let outcome = run_on(options(2), "computes", "init");
+
+    assert!(!outcome.run.set_up_failed, "{:?}", problems(&outcome));
+    assert!(outcome.run.warning(WarningKind::LateInit).is_some(), "{:?}", outcome.run.warnings);
+}
+
+pub(crate) fn a_wait_for_a_processor_is_no_mistake_at_a_restart() {
+    let attempt = |stretch| {
+        let options = ClusterOptions {
+            nemeses: vec![Nemesis::kills().interval(ms(200))],
+            rate: 0.0,
+            time_limit: ms(1_500) * stretch,
+            recovery_time: Some(ms(100)),
+            ..options(1)
+        };
+        let processes = Processes::new(env::current_exe().unwrap(), options, &Echo);
+        processes.arguments(["--careless", "is starved", "init"]).run().unwrap()
+    };
+    let has_restarted = |outcome: &Outcome| {
+        let sent = outcome.run.journal.iter().filter(|event| event.kind == EventKind::Send);
+        sent.filter(|event| event.line.contains(r#""type":"init""#)).count() > 1
+    };
+    let outcome = long_enough(attempt, has_restarted);
+
+    assert!(has_restarted(&outcome));
+    assert_eq!(problems(&outcome), [""; 0]);
+}
+
+pub(crate) fn a_node_that_the_terminal_has_stopped_is_named_and_not_waited_for() {
+    expect![[r#"
+        n0 was stopped because it used the terminal: a node can't ask for a password or any other input there, so do that before the test
+        expected node n0 to respond to an init message, but it did not within 10 s"#]]
+    .assert_eq(&problems(&run("reads the terminal", "init", false)).join("\n"));
 }
 
 pub(crate) fn mistakes_in_writing_lines_are_named() {

@@ -9,13 +9,13 @@ use std::{
 
 use rustix::process::{Pid, test_kill_process};
 use signal_hook::{
-    consts::{SIGINT, SIGQUIT},
+    consts::{SIGINT, SIGQUIT, SIGTTIN},
     flag,
 };
 
-/// Lets the children of this program heed the signals of a keyboard. Tests in a background job would pass on that these are ignored.
+/// Lets the children of this program heed the signals of a terminal. Tests in a background job would pass on that these are ignored.
 pub fn heed_keyboard() {
-    for signal in [SIGINT, SIGQUIT] {
+    for signal in [SIGINT, SIGQUIT, SIGTTIN] {
         flag::register_conditional_default(signal, Arc::new(AtomicBool::new(true))).unwrap();
     }
 }

@@ -122,6 +122,10 @@ pub enum WarningKind {
     WithoutLoad,
     /// A node sent a message to one that was not ready.
     EarlyMessage,
+    /// A process has answered its `init` later than Maelstrom allows.
+    LateInit,
+    /// The same goes for the workload's set-up request, such as `topology`.
+    LateSetUp,
     /// An error within a node, which a failure is to name.
     UnseenError,
     /// A node has replied to a one-way message, and has a handler for that reply. A pass is to name that.

@@ -204,7 +204,7 @@ impl Times {
 
     fn add_wait(&mut self, real_time: Duration) {
         self.waited += real_time;
-        self.step.add(real_time, &|| activity_of(self.program));
+        self.step.add(real_time, &|| activity_of([self.program]));
 
         self.uncharged += real_time;
         if self.uncharged >= CHARGE_INTERVAL {

@@ -8,7 +8,7 @@ use std::{
 };
 
 use maelstrom::driver_api::own_time::{Activity, Scheduling, Wait};
-use rustix::process::{Pid, RawPid};
+use rustix::process::{Pid, RawPid, Signal, WaitId, WaitIdOptions, waitid};
 
 use crate::base::clock::AwakeInstant;
 
@@ -33,52 +33,61 @@ impl ProgramTime {
         let real_time = self.read_at.elapsed().min(MAX_GAP);
         self.read_at = AwakeInstant::now();
 
-        self.wait.add(real_time, &|| activity_of(self.group?));
+        self.wait.add(real_time, &|| activity_of(self.group));
         self.wait.time()
     }
 }
 
-/// Returns what the processes of a group are doing. It takes milliseconds.
-pub(in crate::programs) fn activity_of(group: Pid) -> Option<Activity> {
-    activity_of_all(&[group])
-}
+/// Returns what the processes of these groups are doing together. It takes milliseconds, however many groups there are.
+pub(in crate::programs) fn activity_of(groups: impl IntoIterator<Item = Pid>) -> Option<Activity> {
+    let groups: Vec<Pid> = groups.into_iter().filter(|group| !is_stopped_by_terminal(*group)).collect();
+    let parts = if cfg!(target_os = "linux") { listed_in_proc(&groups) } else { listed_by_ps(&groups)? };
 
-/// Returns what the processes of these groups are doing together. It takes no longer than for one group.
-pub(super) fn activity_of_all(groups: &[Pid]) -> Option<Activity> {
-    let parts = if cfg!(target_os = "linux") { listed_in_proc(groups) } else { listed_by_ps(groups) };
-
-    parts?.into_iter().reduce(|all, part| Activity {
+    parts.into_iter().reduce(|all, part| Activity {
         wants_processor: all.wants_processor || part.wants_processor,
         cpu_time: all.cpu_time + part.cpu_time,
     })
 }
 
+/// Whether the system has stopped a group because it has used the terminal. Nobody continues it, unlike one that got SIGSTOP.
+pub(super) fn is_stopped_by_terminal(group: Pid) -> bool {
+    let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+    let Ok(Some(status)) = waitid(WaitId::Pid(group), options) else { return false };
+
+    [Signal::TTIN, Signal::TTOU].iter().any(|signal| status.stopping_signal() == Some(signal.as_raw()))
+}
+
+/// Returns the longest time that a thread in a group was ready, but did not run. Only Linux tells.
+pub(super) fn time_without_processor(group: Pid) -> Option<Duration> {
+    let threads = members_of(&[group]).into_iter().flat_map(|process| threads_of(&process));
+    threads.filter_map(|thread| Some(Scheduling::of(&thread)?.starved)).max()
+}
+
 /// Returns what the scheduler has done with each thread of a process. Only Linux tells.
 pub(in crate::programs) fn scheduling_of(process: Pid) -> impl Iterator<Item = Scheduling> {
-    threads_of(process).filter_map(|thread| Scheduling::of(&thread))
+    let folder = format!("/proc/{}", process.as_raw_nonzero());
+    threads_of(folder.as_ref()).filter_map(|thread| Scheduling::of(&thread))
 }
 
-fn listed_in_proc(groups: &[Pid]) -> Option<Vec<Activity>> {
-    let of_member = |entry: fs::DirEntry| {
-        let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-        if !is_member(&entry.path(), groups) {
-            return None;
-        }
-
-        let wants_processor = threads_of(process)
+fn listed_in_proc(groups: &[Pid]) -> Vec<Activity> {
+    let of_member = |process: PathBuf| {
+        let wants_processor = threads_of(&process)
             .any(|thread| Activity::of(&thread).is_some_and(|activity| activity.wants_processor));
-        Some(Activity { wants_processor, ..Activity::of(&entry.path())? })
+        Some(Activity { wants_processor, ..Activity::of(&process)? })
     };
 
-    Some(fs::read_dir("/proc").ok()?.flatten().filter_map(of_member).collect())
+    members_of(groups).into_iter().filter_map(of_member).collect()
 }
 
-/// Asks `/proc`, since `getpgid` gives the threads of the kernel a group that is no valid [`Pid`].
-fn is_member(process: &Path, groups: &[Pid]) -> bool {
-    let line = fs::read_to_string(process.join("stat")).unwrap_or_default();
-    let id = line.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(2));
+/// Returns their folders in `/proc`. `getpgid` would give the threads of the kernel a group that is no valid [`Pid`].
+fn members_of(groups: &[Pid]) -> Vec<PathBuf> {
+    let is_member = |process: &PathBuf| {
+        let line = fs::read_to_string(process.join("stat")).unwrap_or_default();
+        let id = line.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(2));
+        id.is_some_and(|id| is_among(id, groups))
+    };
 
-    id.is_some_and(|id| is_among(id, groups))
+    fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path()).filter(is_member).collect()
 }
 
 fn is_among(id: &str, groups: &[Pid]) -> bool {
@@ -104,16 +113,15 @@ fn parse_cpu_time(text: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(seconds).ok()
 }
 
-fn threads_of(process: Pid) -> impl Iterator<Item = PathBuf> {
-    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero()));
-    threads.into_iter().flatten().flatten().map(|thread| thread.path())
+fn threads_of(process: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fs::read_dir(process.join("task")).into_iter().flatten().flatten().map(|thread| thread.path())
 }
 
 #[cfg(test)]
 mod tests {
     use std::os::unix::process::CommandExt;
 
-    use rustix::process::{Signal, kill_process_group};
+    use rustix::process::kill_process_group;
 
     use super::*;
 
@@ -125,7 +133,7 @@ mod tests {
         // A shell that starts wants a processor, too.
         let mut in_a_row = 0;
         while in_a_row < 10 && !give_up.is_past() {
-            let is_expected = activity_of(group).is_some_and(|seen| seen.wants_processor == expected);
+            let is_expected = activity_of([group]).is_some_and(|seen| seen.wants_processor == expected);
             in_a_row = if is_expected { in_a_row + 1 } else { 0 };
             std::thread::sleep(Duration::from_millis(10));
         }
@@ -140,6 +148,26 @@ mod tests {
         assert!(comes_to_want_processor("(while :; do :; done); :", true));
         assert!(comes_to_want_processor("sh -c 'kill -STOP $$'; :", true));
         assert!(comes_to_want_processor("sleep 600; :", false));
+    }
+
+    /// The script only sleeps, while its child waits for a processor each time that it wakes.
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_waits_of_a_program_behind_a_script_are_read() {
+        let script = "(while :; do sleep 0.01; done); :";
+        let mut child = Command::new("/bin/sh").args(["-c", script]).process_group(0).spawn().unwrap();
+        let (group, give_up) = (Pid::from_child(&child), AwakeInstant::now() + Duration::from_secs(300));
+
+        let mut is_longer = false;
+        while !is_longer && !give_up.is_past() {
+            std::thread::sleep(Duration::from_millis(10));
+            is_longer =
+                time_without_processor(group) > scheduling_of(group).map(|thread| thread.starved).max();
+        }
+
+        kill_process_group(group, Signal::KILL).unwrap();
+        child.wait().unwrap();
+        assert!(is_longer);
     }
 
     #[test]

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-use rustix::process::Pid;
-
-use super::activity::scheduling_of;
 use crate::harness::{
     record::{Lateness, MessageBytes, Run, Warning, WarningKind},
     recovery::RECOVERY_TIME,
@@ -150,11 +147,6 @@ pub(super) fn name_storm(run: &mut Run) {
         warning.text.push_str(&storm);
     }
     run.warn(warnings);
-}
-
-/// Returns the longest time that a thread of a process was ready, but did not run. Only Linux tells.
-pub(super) fn time_without_processor(process: Pid) -> Option<Duration> {
-    scheduling_of(process).map(|thread| thread.starved).max()
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 //! | [`live`] | a cluster that runs until it is stopped, for requests from outside |
 //! | [`interrupt`] | signals |
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
-//! | [`crash`], [`unresponsive`], [`lag`], [`start_delay`] | a dead node, a silent one, and an overloaded machine |
+//! | [`crash`], [`unresponsive`], [`lag`], [`activity`] | a dead node, a silent one, and an overloaded machine |
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
 
 pub(super) mod activity;
@@ -26,7 +26,6 @@ mod node;
 mod probe;
 mod programs;
 mod stack_trace;
-mod start_delay;
 mod startup;
 mod unresponsive;
 
@@ -98,9 +97,13 @@ const DATA: &str = "MAELSTROM_DATA";
 /// Services exist before the first node. Nodes get their `init` in a random order, 10 ms apart but all within two
 /// seconds. As in Maelstrom, `/bin/sh` runs an executable text file that does not begin with `#!`.
 ///
+/// A node has ten seconds for `init`, also after a restart, and ten for `topology`. Time in which any node's process group
+/// wants a processor does not count, up to two minutes in all. A reply that Maelstrom would not have waited for gets a warning.
+/// In compatibility mode, Maelstrom's ten and five seconds hold.
+///
 /// Messages from other nodes wait until their receiver has answered `init`, also after a restart. The wait ends earlier
-/// if the receiver sends to another node, after five seconds, or at 1 MiB of messages. In compatibility mode nothing
-/// waits.
+/// if the receiver sends to another node, when five of its seconds are left, or at 1 MiB of messages. In compatibility
+/// mode nothing waits.
 ///
 /// # Mistakes in the protocol
 ///

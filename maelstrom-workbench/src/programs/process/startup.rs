@@ -4,25 +4,24 @@
 
 use std::{sync::Arc, time::Duration};
 
-use crate::timed::config::ClusterOptions;
+use crate::timed::{cluster::Cluster, config::ClusterOptions};
 
-/// How long messages wait. A node may need one of them to answer its `init`, for which it has ten seconds.
-const MAX_WAIT: Duration = Duration::from_secs(5);
+/// Messages wait until a node has only this much time left to answer its `init`, since it may need one of them for that.
+const TIME_LEFT: Duration = Duration::from_secs(5);
 /// The size of the waiting messages, in bytes, beyond which they are delivered.
 const MAX_WAITING_BYTES: usize = 1 << 20;
 
 /// The messages for a node that is starting.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Waiting {
     lines: Vec<Arc<str>>,
     bytes: usize,
-    until: Duration,
 }
 
 impl Waiting {
     /// Begins to wait for a node that was just started. In Maelstrom no message waits.
-    pub(super) fn unless_compat(config: &ClusterOptions, now: Duration) -> Option<Self> {
-        (!config.compat).then(|| Self { lines: Vec::new(), bytes: 0, until: now + MAX_WAIT })
+    pub(super) fn unless_compat(config: &ClusterOptions) -> Option<Self> {
+        (!config.compat).then(Self::default)
     }
 
     pub(super) fn push(&mut self, line: Arc<str>) {
@@ -30,13 +29,9 @@ impl Waiting {
         self.lines.push(line);
     }
 
-    pub(super) fn postpone(&mut self, delay: Duration) {
-        self.until += delay;
-    }
-
-    /// Whether the messages are to be delivered even if the node is not ready.
-    pub(super) fn is_overdue(&self, now: Duration) -> bool {
-        now >= self.until || self.bytes > MAX_WAITING_BYTES
+    /// Whether the messages are to be delivered, since the node is ready or they can't wait for that.
+    pub(super) fn is_due(&self, node: usize, cluster: &Cluster<'_>) -> bool {
+        !cluster.has_time_to_start(node, TIME_LEFT) || self.bytes > MAX_WAITING_BYTES
     }
 
     pub(super) fn into_lines(self) -> Vec<Arc<str>> {

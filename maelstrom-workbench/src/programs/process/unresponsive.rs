@@ -5,7 +5,7 @@
 use std::{thread, time::Duration};
 
 use super::{
-    activity::ProgramTime,
+    activity::{ProgramTime, is_stopped_by_terminal},
     envelope,
     lines::{Fill, Line, excerpt},
     node::NodeProcess,
@@ -24,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Returns the mistake that keeps a node from answering, if one shows. May close its input.
 pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unresponsive) -> Option<Mistake> {
-    if let Some(mistake) = unended_message(process, node) {
+    if let Some(mistake) = stop_by_terminal(process, node).or_else(|| unended_message(process, node)) {
         return Some(mistake.causing_timeout(f));
     }
 
@@ -63,6 +63,14 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
     } else {
         None
     }
+}
+
+/// Finds that the system has stopped it for using the terminal, which only the process group in the foreground may.
+pub(super) fn stop_by_terminal(process: &NodeProcess, node: usize) -> Option<Mistake> {
+    let deed = "was stopped because it used the terminal";
+    let fix = "a node can't ask for a password or any other input there, so do that before the test";
+
+    is_stopped_by_terminal(process.group?).then(|| Mistake::new(node, deed, fix))
 }
 
 /// Finds a whole message after the last line break of its output. This does not disturb the node.

@@ -140,8 +140,9 @@ impl Cluster<'_> {
         self.nodes.kill(node, actions);
         self.transport.disconnect_node(node);
         self.main_phase.set_all_up_since(None);
-        if let Some(client) = self.clients.requests.cancel_init(node) {
-            self.mistakes.replies.abandon(client, INIT_MSG_ID);
+        if let Some(init) = self.clients.requests.init_of(node) {
+            self.clients.requests.remove(init.client);
+            self.mistakes.replies.abandon(init.client, INIT_MSG_ID);
         }
     }
 

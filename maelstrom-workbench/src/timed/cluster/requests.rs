@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Cluster,
-    clients::{NextMove, PatientCall, Receipt, RequestHeader, Requester, TimedOut},
+    clients::{NextMove, PatientCall, Pending, Receipt, RequestHeader, Requester},
     mistakes::ClientMessage,
     phases::Phase,
     transport::MAX_KEPT_BYTES,
@@ -44,10 +44,11 @@ impl Cluster<'_> {
         match self.clients.receive(message, network, &mut self.recording) {
             Receipt::ForHost => {}
             Receipt::ErrorForCaller(body) => self.mistakes.check_error_code(reply, &body),
-            Receipt::Reply(requester, body) => {
+            Receipt::Reply(request, body) => {
                 self.mistakes.check_error_code(reply, &body);
                 self.count_reply(message);
-                self.complete_request(message.dest, requester, Some(body));
+                self.warn_of_late_handshake(request);
+                self.complete_request(message.dest, request.requester, Some(body));
             }
             Receipt::Stray(body) => {
                 self.mistakes.check_stray(reply, body.as_ref(), network, &self.clients, &self.faults);
@@ -87,17 +88,18 @@ impl Cluster<'_> {
         any
     }
 
-    fn handle_timeout(&mut self, request: TimedOut) {
-        if matches!(request.requester, Requester::Init(_))
+    fn handle_timeout(&mut self, request: Pending) {
+        if matches!(request.requester, Requester::Handshake(_, Stage::Init))
             && self.faults.may_delay_init()
             && let Some(timeout_at) = self.phases.extended_init_timeout(self.now(), &self.config)
         {
-            return self.clients.extend(request, timeout_at);
+            let sent = timeout_at.saturating_sub(Stage::Init.timeout());
+            return self.clients.requests.insert(Pending { sent, timeout_at, ..request });
         }
 
+        self.name_endless_start(request);
         self.mistakes.explain_timeout(
             request,
-            &self.config,
             &self.transport.network,
             &self.clients,
             &self.faults,
@@ -109,11 +111,11 @@ impl Cluster<'_> {
     /// Passes on the body of a reply, or `None` after a time-out.
     fn complete_request(&mut self, client: Address, requester: Requester, reply: Option<Value>) {
         match requester {
-            Requester::Init(node) => {
+            Requester::Handshake(node, Stage::Init) => {
                 self.transport.network.close(client);
                 self.handle_init_reply(node, reply);
             }
-            Requester::SetUp(node, stage) => self.handle_set_up_reply(node, stage, reply),
+            Requester::Handshake(node, stage) => self.handle_set_up_reply(node, stage, reply),
             Requester::Worker(worker) => {
                 self.unanswered.ended(worker, &self.clients.workers[worker], reply.is_some(), &self.config);
                 self.continue_operation(worker, reply);
@@ -126,7 +128,7 @@ impl Cluster<'_> {
         let header =
             RequestHeader { client: self.transport.network.open_client(), node, msg_id: INIT_MSG_ID };
         let body = init_request_of(node, &self.config.nodes, self.roster());
-        self.send_request(Requester::Init(node), header, &body);
+        self.send_request(Requester::Handshake(node, Stage::Init), header, &body);
     }
 
     fn handle_init_reply(&mut self, node: usize, reply: Option<Value>) {
@@ -147,6 +149,10 @@ impl Cluster<'_> {
                 }
                 if is_restart {
                     self.note_if_all_are_up();
+                }
+                if self.clients.is_patient && self.is_recovering() {
+                    // A slow restart must not use up the time in which the node has to catch up.
+                    self.phases.current = Phase::Recovering { since: self.now() };
                 }
             }
         }

@@ -50,7 +50,7 @@ impl Cluster<'_> {
             Phase::Settling { until } => {
                 Some(if self.network().deadline().is_some() { *until } else { self.now() })
             }
-            Phase::Recovering { since } => (!self.clients.requests.has_init())
+            Phase::Recovering { since } => (!self.is_starting())
                 .then_some(self.now().max(self.phases.recovery_end(*since, &self.config))),
             Phase::Final(phase) => phase.deadline(),
             Phase::Repeating { next } => Some(self.next_repetition(*next)),
@@ -93,7 +93,7 @@ impl Cluster<'_> {
                 self.phases.current = Phase::Done;
             }
             Phase::Recovering { since } => {
-                if now < self.phases.recovery_end(since, &self.config) || self.clients.requests.has_init() {
+                if now < self.phases.recovery_end(since, &self.config) || self.is_starting() {
                     return false;
                 }
                 self.jump_or_begin_final(actions);
@@ -138,7 +138,7 @@ impl Cluster<'_> {
             let client = self.transport.network.open_client();
             if let Some(SetUp { request, stage }) = &set_up {
                 let header = RequestHeader { client, node, msg_id: 1 };
-                self.send_request(Requester::SetUp(node, *stage), header, request);
+                self.send_request(Requester::Handshake(node, *stage), header, request);
             }
         }
     }
@@ -282,7 +282,7 @@ impl Cluster<'_> {
     /// Ends all faults and begins the recovery, if the run needs one.
     fn end_draining(&mut self, actions: &mut Vec<BackendAction>) {
         // Only a recovery shows whether a restarted node ever starts.
-        let is_starting = self.clients.requests.has_init() && !self.config.compat;
+        let is_starting = self.is_starting() && !self.config.compat;
         let recovers = self.config.recovers
             || self.config.silent_within.is_some()
             || is_starting

@@ -50,9 +50,7 @@ impl ProcessBackend<'_, '_> {
     }
 
     pub(super) fn release_if_due(&mut self, node: usize) {
-        if let Some(waiting) = &self.nodes[node].waiting
-            && (self.cluster.nodes.up.contains(&node) || waiting.is_overdue(self.start.elapsed()))
-        {
+        if self.nodes[node].waiting.as_ref().is_some_and(|waiting| waiting.is_due(node, &self.cluster)) {
             self.release(node);
         }
     }

@@ -41,7 +41,7 @@ impl ProcessBackend<'_, '_> {
         }
 
         let process = &mut self.nodes[node].process;
-        self.cpu_time_of_killed += process.group.and_then(activity_of).map_or_default(|it| it.cpu_time);
+        self.cpu_time_of_killed += activity_of(process.group).map_or_default(|it| it.cpu_time);
 
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {
@@ -90,7 +90,7 @@ impl ProcessBackend<'_, '_> {
             process.note("restarts without its data");
         }
 
-        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
+        let waiting = Waiting::unless_compat(&self.cluster.config);
         self.nodes[node] = NodeSlot { dropped: old.dropped, version, ..NodeSlot::new(process, waiting) };
     }
 }

@@ -20,12 +20,11 @@ use rustix::process::Signal;
 pub(super) use self::{lifecycle::Launch, live::Live};
 use super::{
     Crash,
-    activity::activity_of_all,
+    activity::{activity_of, time_without_processor},
     interrupt::Interrupt,
-    lag::{Lag, start_of_final_reads, time_without_processor, waits_of_clients},
+    lag::{Lag, start_of_final_reads, waits_of_clients},
     lines::Fill,
     node::{NodeProcess, Pipe},
-    start_delay::StartDelay,
     startup::Waiting,
     unresponsive,
 };
@@ -42,6 +41,8 @@ use crate::{
 const MAX_EXIT_CHECK_INTERVAL: Duration = MAX_PAUSE.checked_div(2).unwrap();
 /// The first interval after a node has closed a pipe, since it will probably exit. Each further one is twice as long.
 const MIN_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(1);
+/// The time between two looks at what the nodes do while one of them starts. Most starts end before the first.
+const START_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Number of messages in flight from which on the output of nodes is not read, and their size in bytes.
 const MAX_IN_FLIGHT: usize = 1_000_000;
 const MAX_BYTES_IN_FLIGHT: u64 = 128 << 20;
@@ -67,7 +68,7 @@ pub(super) struct ProcessBackend<'w, 'h> {
     cpu_time_of_killed: Duration,
     lag: Lag,
     lag_measured_at: Duration,
-    start_delay: StartDelay,
+    starts_excused_at: Duration,
     /// It is there if requests and faults come from outside.
     pub(super) live: Option<&'h mut Live>,
 }
@@ -130,7 +131,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
                 return Ok(NodeSlot::spare(&cluster.config.nodes[node]));
             }
 
-            let waiting = Waiting::unless_compat(&cluster.config, Duration::ZERO);
+            let waiting = Waiting::unless_compat(&cluster.config);
             start_node(Launch::first(node)).map(|process| NodeSlot::new(process, waiting))
         };
         Ok(Self {
@@ -146,7 +147,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             cpu_time_of_killed: Duration::ZERO,
             lag: Lag::default(),
             lag_measured_at: Duration::ZERO,
-            start_delay: StartDelay::default(),
+            starts_excused_at: Duration::ZERO,
             live: None,
         })
     }
@@ -157,6 +158,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         checks: &Options,
         stop: &AtomicBool,
     ) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
+        self.cluster.be_patient_with_starts();
         self.cluster.start();
         let mut signal = self.run_cluster(stop)?;
         self.cluster.recording.run.duration = self.start.elapsed();
@@ -248,22 +250,21 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
             self.cluster.recording.warn(WarningKind::FellBehind, warning);
         }
-        if let Some(warning) = self.start_delay.warning(self.cluster.run().history_start) {
-            self.cluster.recording.remark(warning);
-        }
     }
 
-    /// Keeps a busy machine from ending the handshake. Maelstrom counts real time.
-    fn excuse_start_delay(&mut self, now: Duration) {
-        if self.cluster.has_begun() || self.cluster.config.compat {
+    /// Keeps a busy machine from ending a handshake. Maelstrom counts real time.
+    fn excuse_starts(&mut self, now: Duration) {
+        let time = now.saturating_sub(self.starts_excused_at);
+        if time < START_CHECK_INTERVAL || self.cluster.config.compat {
             return;
         }
+        self.starts_excused_at = now;
 
-        let Some(delay) = self.start_delay.measure(now, &|| activity_of_nodes(&self.nodes)) else { return };
-        self.cluster.postpone_handshake(delay);
+        if self.cluster.is_starting() {
+            let is_busy = activity_of_nodes(&self.nodes).is_some_and(|activity| activity.wants_processor);
 
-        for waiting in self.nodes.iter_mut().filter_map(|slot| slot.waiting.as_mut()) {
-            waiting.postpone(delay);
+            // In a longer pause, the workbench itself has had no processor to send a request or to read a reply.
+            self.cluster.excuse_starts(if is_busy { time } else { time.saturating_sub(MAX_PAUSE) });
         }
     }
 
@@ -291,7 +292,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         let mut actions = Vec::new();
         loop {
             let now = self.start.elapsed();
-            self.excuse_start_delay(now);
+            self.excuse_starts(now);
             self.cluster.advance(now, &mut actions);
             for action in actions.drain(..) {
                 self.act(action);
@@ -380,6 +381,9 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         if slot.state != State::Alive {
             return;
         }
+        if let Some(mistake) = unresponsive::stop_by_terminal(&slot.process, node) {
+            self.cluster.mistake(mistake);
+        }
         let Some(exit) = slot.process.exit() else { return };
         slot.state = State::Crashed;
         // Its last messages are delivered.
@@ -459,6 +463,5 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
 
 /// Returns what the nodes that are still running do together.
 fn activity_of_nodes(nodes: &[NodeSlot]) -> Option<Activity> {
-    let groups: Vec<_> = nodes.iter().filter_map(|slot| slot.process.group).collect();
-    activity_of_all(&groups)
+    activity_of(nodes.iter().filter_map(|slot| slot.process.group))
 }

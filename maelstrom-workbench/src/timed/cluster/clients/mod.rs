@@ -20,7 +20,7 @@ use std::{collections::BTreeSet, time::Duration};
 use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients};
 pub(super) use self::{
     patient_call::PatientCall,
-    pending_requests::{Requester, TimedOut},
+    pending_requests::{Pending, Requester},
     worker::{NextMove, Worker},
 };
 use super::{
@@ -48,6 +48,8 @@ pub(crate) struct Clients<'w> {
     workload: &'w dyn Workload,
     pub(super) workers: Vec<Worker<'w>>,
     pub(super) requests: PendingRequests,
+    /// Whether the nodes are processes that may start slowly.
+    pub(super) is_patient: bool,
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
     /// What the links of a schedule name.
@@ -72,7 +74,7 @@ pub(crate) enum Receipt {
     /// An error that has ended the request of such a caller, with its body.
     ErrorForCaller(Value),
     /// The reply to a request, with its body.
-    Reply(Requester, Value),
+    Reply(Pending, Value),
     /// A message that completes no request, with its body if that can be read.
     Stray(Option<Value>),
 }
@@ -87,6 +89,7 @@ impl<'w> Clients<'w> {
             workload,
             workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
             requests: PendingRequests::default(),
+            is_patient: false,
             retries: BTreeSet::new(),
             replies: Replies::default(),
             scenario: config.has_scripts().then(|| ScenarioClients::new(transport.network.open_client())),
@@ -124,12 +127,13 @@ impl<'w> Clients<'w> {
         transport: &mut Transport,
     ) -> Outgoing {
         let RequestHeader { client, node, msg_id } = header;
-        self.requests.insert(client, msg_id, requester, now + self.timeout(requester, config));
-
-        let trigger = match requester {
-            Requester::Worker(worker) => Some(self.workers[worker].trigger()),
-            Requester::Init(_) | Requester::SetUp(..) => None,
+        let (timeout, trigger) = match requester {
+            Requester::Worker(k) => (self.workers[k].timeout(config), Some(self.workers[k].trigger())),
+            Requester::Handshake(..) if self.is_patient => (Stage::Init.timeout(), None),
+            Requester::Handshake(_, stage) => (stage.timeout(), None),
         };
+
+        self.requests.insert(Pending { client, msg_id, requester, sent: now, timeout_at: now + timeout });
         transport.prepare_request(client, node, body.fields(), Some(msg_id), trigger)
     }
 
@@ -152,17 +156,12 @@ impl<'w> Clients<'w> {
         }
 
         match (body_of(&message.line), pending) {
-            (Some(body), Some((msg_id, requester))) if body.get("in_reply_to") == Some(&msg_id.into()) => {
+            (Some(body), Some(request)) if body.get("in_reply_to") == Some(&request.msg_id.into()) => {
                 self.requests.remove(message.dest);
-                Receipt::Reply(requester, body)
+                Receipt::Reply(request, body)
             }
             (body, _) => Receipt::Stray(body),
         }
-    }
-
-    /// Makes a request that has timed out pending again.
-    pub(crate) fn extend(&mut self, request: TimedOut, timeout_at: Duration) {
-        self.requests.insert(request.client, request.msg_id, request.requester, timeout_at);
     }
 
     /// Ends a worker's attempt, and plans another if its call wants one. Returns the completion of its operation, unless that goes on.
@@ -217,15 +216,6 @@ impl<'w> Clients<'w> {
         }
     }
 
-    /// Returns how long a requester waits for a reply.
-    pub(crate) fn timeout(&self, requester: Requester, config: &ClusterOptions) -> Duration {
-        match requester {
-            Requester::Init(_) => Stage::Init.timeout(),
-            Requester::SetUp(_, stage) => stage.timeout(),
-            Requester::Worker(worker) => self.workers[worker].timeout(config),
-        }
-    }
-
     /// Returns the node that a requester asks, and the function of its operation if it has one.
     pub(crate) fn node_and_function(
         &self,
@@ -233,7 +223,7 @@ impl<'w> Clients<'w> {
         schedule: &Schedule,
     ) -> (usize, Option<&str>) {
         match requester {
-            Requester::Init(node) | Requester::SetUp(node, _) => (node, None),
+            Requester::Handshake(node, _) => (node, None),
             Requester::Worker(worker) => {
                 (self.workers[worker].node(schedule), self.workers[worker].function())
             }
@@ -247,7 +237,7 @@ impl<'w> Clients<'w> {
 
     /// Returns the worker that waits for a reply at this address.
     pub(crate) fn waiting_worker(&self, client: Address) -> Option<usize> {
-        let (_, Requester::Worker(worker)) = self.requests.get(client)? else { return None };
+        let Requester::Worker(worker) = self.requests.get(client)?.requester else { return None };
         Some(worker)
     }
 

@@ -42,7 +42,7 @@ use self::{
     unreadable::Unreadable,
 };
 use super::{
-    clients::{Clients, RequestHeader, TimedOut},
+    clients::{Clients, Pending, RequestHeader},
     faults::Faults,
     recording::Recording,
 };
@@ -164,21 +164,19 @@ impl Mistakes {
     /// Looks for a message that was meant as the reply to a request that has timed out.
     pub(crate) fn explain_timeout(
         &mut self,
-        request: TimedOut,
-        config: &ClusterOptions,
+        request: Pending,
         network: &Network,
         clients: &Clients<'_>,
         faults: &Faults,
         recording: &Recording,
     ) {
-        let TimedOut { client, msg_id, requester, at } = request;
+        let Pending { client, msg_id, requester, sent, .. } = request;
         self.replies.abandon(client, msg_id);
 
         let (node, f) = clients.node_and_function(requester, &recording.run.schedule);
         let header = RequestHeader { client, node, msg_id };
-        let requested = at.saturating_sub(clients.timeout(requester, config));
 
-        if let Some(mistake) = self.replies.explain_timeout(header, requested, f, network, faults) {
+        if let Some(mistake) = self.replies.explain_timeout(header, sent, f, network, faults) {
             self.add(recording.now, mistake);
         }
     }

@@ -52,9 +52,5 @@ impl EarlyMessage {
 
 /// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
 pub(crate) fn warn_of_early_message(sender: &str, deed: &str, recording: &mut Recording) {
-    let kind = WarningKind::EarlyMessage;
-
-    if recording.warnings.iter().all(|warning| warning.kind != kind) {
-        recording.warn(kind, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
-    }
+    recording.warn_once(WarningKind::EarlyMessage, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
 }

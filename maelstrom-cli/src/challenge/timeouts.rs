@@ -10,11 +10,9 @@ use crate::arguments::Plan;
 /// Describes each timeout that this run has exceeded.
 pub(super) fn exceeded(plan: &Plan, run: &Run) -> Vec<String> {
     let final_reads = || run.history.outline().operations().iter().filter(|entry| entry.is_final);
-    let mut exceeded = Vec::new();
-
-    if run.warning(WarningKind::LateHandshake).is_some() {
-        exceeded.push("a node answered `init` or `topology` too late".to_owned());
-    }
+    let late_handshakes = [WarningKind::LateInit, WarningKind::LateSetUp].map(|kind| run.warning(kind));
+    let mut exceeded: Vec<String> =
+        late_handshakes.into_iter().flatten().map(|warning| warning.text).collect();
 
     if plan.test.options.client_timeout.is_some() {
         let timeout = plan.workload.timeout(&plan.cluster.latency);

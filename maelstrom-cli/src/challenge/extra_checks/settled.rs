@@ -125,6 +125,10 @@ impl Workload for WithFinalReads {
         self.workload.has_reusable_clients()
     }
 
+    fn has_many_final_operations(&self) -> bool {
+        self.workload.has_many_final_operations()
+    }
+
     fn check(&self, _: &History, _: &Options) -> CheckResult {
         CheckResult::new(Verdict::Unknown, [("model", Value::Null)])
     }

@@ -116,8 +116,6 @@ pub enum WarningKind {
     DoesNotRepeat,
     /// A run in real time was slower than the clock.
     FellBehind,
-    /// Maelstrom would not have waited for a node's `init_ok` or `topology_ok`.
-    LateHandshake,
     /// The run was to have no operations, so it needs no successful ones.
     WithoutLoad,
     /// A node sent a message to one that was not ready.

@@ -56,10 +56,10 @@ pub fn raise_open_file_limit() {
 pub(in crate::programs) fn cause_of(program: &Path, error: &io::Error) -> Option<String> {
     let cause = match Errno::from_io_error(error)? {
         Errno::MFILE | Errno::NFILE => {
-            "no more files can be opened: raise `ulimit -Hn`, or use fewer nodes or jobs"
+            "no more files can be opened: raise `ulimit -Hn`, or run fewer processes"
         }
-        Errno::AGAIN => "no more processes can be started: raise `ulimit -u`, or use fewer nodes or jobs",
-        Errno::NOMEM => "the machine is out of memory: use fewer nodes or jobs",
+        Errno::AGAIN => "no more processes can be started: raise `ulimit -u`, or run fewer of them",
+        Errno::NOMEM => "the machine is out of memory: run fewer processes",
         Errno::ACCESS => "is it a file, and executable?",
         Errno::NOEXEC | Errno::NOENT if defect_of(program).is_some() => return defect_of(program),
         Errno::NOEXEC => "is it a program for this machine?",

@@ -192,7 +192,7 @@ impl<N: Node> Context<N> {
     ///
     /// The time wraps around in the year 10889.
     pub fn ulid(&self) -> Ulid {
-        let millis_of = |time: Duration| u64::try_from(time.as_millis()).expect("the time in ms has 48 bits");
+        let millis_of = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let time = self.unix_time();
 
         let millis = match self.runtime().fingerprints() {

@@ -144,11 +144,11 @@ fn report_failure(
     }
 
     let how = if plan.cluster.latency.mean.is_zero() { "with another seed" } else { "with latency" };
-    let text = format!("passes {test}, but fails in run {number} of {runs}, {how}");
+    let summary = format!("passes {test}, but fails in run {number} of {runs}, {how}");
     let assessment = Assessment {
         label: LABEL.to_owned(),
-        value: text.clone(),
-        short: text,
+        value: summary.clone(),
+        short: summary,
         verdict: Some(Verdict::Invalid),
         remark: first_reason(outcome.diagnosis.shrunk.as_ref().map_or(&outcome.run, |shrunk| &shrunk.run)),
     };

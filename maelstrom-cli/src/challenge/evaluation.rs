@@ -203,8 +203,9 @@ fn few_messages(messages: Option<f64>, challenge: &str) -> Assessment {
     let mut assessment = MESSAGES.below(messages, EFFICIENT_BELOW);
 
     if assessment.verdict == Some(Verdict::Invalid) {
-        assessment.remark += &format!(
-            "; to compare with an earlier solution instead, first run `challenge {challenge}` in the same way, with a program file or arguments that differ"
+        assessment.remark = format!(
+            "{}; to compare with another program instead, first run `challenge {challenge}` with that one, in the same way",
+            assessment.remark
         );
     }
     assessment

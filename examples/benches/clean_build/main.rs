@@ -8,7 +8,7 @@
 //! | `demo` | `cargo workbench demo`, to its last verdict | the baseline commit |
 //! | `new` | the first `cargo test` in a crate made by `new`, with nothing to reuse | a crate with one turmoil test |
 //! | `search` | the first build, an edit and a search with the profile `search` | the default profile of an installed `new` |
-//! | `search` | with `--baseline`, the same search | the baseline commit, with the same profile |
+//! | `search` | with `--baseline`, that search and 64 seeds | the baseline commit, with the same profile |
 //! | `workspace` | `cargo test --workspace`, and all tests | the baseline commit |
 //! | `workspace` | `cargo quick-tests` | `cargo workbench demo` |
 //! | `node` | an echo node and the workbench | an echo node written by hand |

@@ -13,7 +13,7 @@ const PROFILES: &str = include_str!("../../../maelstrom-cli/src/new/profiles.tom
 const RAFT: &str = "examples/benches/published/designs/raft";
 const EDITED: &str = "fn vote(&mut self, ctx: &Context<Self>, term: Term) {";
 const EDITS: usize = 3;
-const SEARCHES: usize = 9;
+const ROUNDS: usize = 9;
 
 /// Raft with changes of its members. The test of an overflow shows that a profile has kept the checks of the crate.
 const LIBRARY: &str = r#"
@@ -31,6 +31,11 @@ const LIBRARY: &str = r#"
     }
 
     #[test]
+    fn seeds() {
+        raft::cluster(Variant::Fixed).seeds(0..64).run().assert_valid();
+    }
+
+    #[test]
     #[should_panic = "overflow"]
     fn overflow() {
         std::hint::black_box(std::hint::black_box(u8::MAX) + 1);
@@ -43,7 +48,7 @@ struct Times {
     search: Duration,
 }
 
-/// With a `baseline`, it also compares the search with that commit's, both under the profile `search`.
+/// With a `baseline`, it also compares with that commit, both under the profile `search`.
 pub(crate) fn measure(clone: &Project, baseline: Option<&Project>, scratch: &Path) -> io::Result<()> {
     let raft = clone.directory.join(RAFT);
     let project = create(clone, &raft, &scratch.join("searched"))?;
@@ -61,16 +66,21 @@ pub(crate) fn measure(clone: &Project, baseline: Option<&Project>, scratch: &Pat
     let earlier = create(baseline, &raft, &scratch.join("searched-by-baseline"))?;
     cpu_of_tests(&earlier, "search", "--no-run")?;
 
-    // The two take turns, because the machine's speed changes.
-    let mut searches = [Vec::new(), Vec::new()];
-    for _ in 0..SEARCHES {
-        for (project, searches) in [&project, &earlier].into_iter().zip(&mut searches) {
-            searches.push(cpu_of_tests(project, "search", "search")?);
-        }
-    }
+    // A search may make other runs in each commit, but a seed makes the same.
+    for (test, name) in [
+        ("search", "Raft's `find(16)`, against the baseline"),
+        ("seeds", "64 seeds of Raft, against the baseline"),
+    ] {
+        let mut costs = [Vec::new(), Vec::new()];
 
-    let [current, earlier] = searches.map(|searches| median_cpu(&searches));
-    print_row("the same search, against the baseline commit's", current, earlier);
+        // The two take turns, because the machine's speed changes.
+        for _ in 0..ROUNDS {
+            for (project, costs) in [&project, &earlier].into_iter().zip(&mut costs) {
+                costs.push(cpu_of_tests(project, "search", test)?);
+            }
+        }
+        print_row(name, median_cpu(&costs[0]), median_cpu(&costs[1]));
+    }
     Ok(())
 }
 

@@ -8,6 +8,7 @@
 //! | [`envelope`] | the sender, the receiver and the body of a message |
 //! | [`keyed`] | the request within a message with an idempotency key |
 //! | [`journal`] | the events of messages, and the one rule that names a message |
+//! | [`debug_text`] | the parts of what `Debug` prints |
 //! | [`edn`] | values in Clojure's notation |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`cargo`] | the directories of cargo's workspaces and builds |
@@ -26,6 +27,7 @@
 pub mod cargo;
 pub(crate) mod clock;
 pub(crate) mod deadline;
+pub(crate) mod debug_text;
 pub(crate) mod edn;
 pub(crate) mod envelope;
 pub mod format_version;

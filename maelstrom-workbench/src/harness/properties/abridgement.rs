@@ -10,8 +10,10 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
-use super::difference::{Bracketed, entry};
-use crate::harness::checker::format::truncated;
+use crate::{
+    base::debug_text::{Bracketed, Item, Key},
+    harness::checker::format::truncated,
+};
 
 /// A text of this length is shown whole.
 const MAX_WHOLE_CHARS: usize = 200;
@@ -31,20 +33,6 @@ const MAX_DEPTH: usize = 16;
 struct Abridger {
     depth: usize,
     keeps_shared_fields: bool,
-}
-
-/// A field of a struct, an entry of a map, or an element of a set, a list or a tuple.
-struct Item<'t> {
-    key: Key<'t>,
-    text: &'t str,
-    value: &'t str,
-}
-
-/// What makes items of different nodes counterparts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Key<'t> {
-    Name(&'t str),
-    Position(usize),
 }
 
 /// The values that the other nodes have for each key.
@@ -76,7 +64,7 @@ pub(super) fn leaves(text: &str) -> Vec<(Vec<Key<'_>>, &str)> {
             continue;
         };
 
-        for item in items_of(&own) {
+        for item in own.items {
             unopened.push(([&path[..], &[item.key]].concat(), item.value));
         }
         leaves.push((path, own.opening));
@@ -98,27 +86,29 @@ impl Abridger {
             .filter_map(|other| Bracketed::parse(other).filter(|other| other.opening == own.opening))
             .collect();
         let mut counterparts = Counterparts::new();
-        for item in alike.iter().flat_map(items_of) {
+        for item in alike.iter().flat_map(|other| &other.items) {
             counterparts.entry(item.key).or_default().push(item.value);
         }
 
-        // A struct has its name before its brace.
-        let is_struct = own.opening.ends_with(" {");
-        let items = items_of(&own);
-        let shown = if is_struct && !self.keeps_shared_fields && !alike.is_empty() {
-            (0..items.len()).filter(|at| items[*at].conflicts(&counterparts)).collect()
-        } else if is_struct || own.closing == ")" {
+        let items = &own.items;
+        let shown = if own.is_struct() && !self.keeps_shared_fields && !alike.is_empty() {
+            (0..items.len()).filter(|at| has_conflict(&items[*at], &counterparts)).collect()
+        } else if own.has_fields() {
             (0..items.len()).collect()
         } else {
-            telling_entries(&items, &counterparts, alike.len())
+            telling_entries(items, &counterparts, alike.len())
         };
 
-        let space = if is_struct { " " } else { "" };
-        [own.opening, space, &self.list(&items, &shown, &counterparts), space, own.closing].concat()
+        own.with_items(&self.list(items, &shown, &counterparts))
     }
 
     /// Lists the items at these positions, and counts the items between them.
-    fn list(self, items: &[Item<'_>], shown: &BTreeSet<usize>, counterparts: &Counterparts<'_>) -> String {
+    fn list(
+        self,
+        items: &[Item<'_>],
+        shown: &BTreeSet<usize>,
+        counterparts: &Counterparts<'_>,
+    ) -> Vec<String> {
         let inner = Self { depth: self.depth + 1, ..self };
         let mut parts = Vec::new();
         let mut next = 0;
@@ -130,31 +120,20 @@ impl Abridger {
             next = position + 1;
 
             if let Some(item) = items.get(position) {
-                let label = &item.text[..item.text.len() - item.value.len()];
-                parts.push(format!("{label}{}", inner.value(item.value, item.counterparts(counterparts))));
+                let value = inner.value(item.value, counterparts_of(item, counterparts));
+                parts.push([item.label(), &value].concat());
             }
         }
-        parts.join(", ")
+        parts
     }
 }
 
-impl<'t> Item<'t> {
-    fn counterparts<'c>(&self, all: &'c Counterparts<'t>) -> &'c [&'t str] {
-        all.get(&self.key).map_or(&[], Vec::as_slice)
-    }
-
-    fn conflicts(&self, all: &Counterparts<'t>) -> bool {
-        self.counterparts(all).iter().any(|other| *other != self.value)
-    }
+fn counterparts_of<'c, 't>(item: &Item<'t>, all: &'c Counterparts<'t>) -> &'c [&'t str] {
+    all.get(&item.key).map_or(&[], Vec::as_slice)
 }
 
-fn items_of<'t>(text: &Bracketed<'t>) -> Vec<Item<'t>> {
-    let item = |(position, &item): (usize, &&'t str)| match entry(item) {
-        _ if text.closing != "}" => Item { key: Key::Position(position), text: item, value: item },
-        (_, "") => Item { key: Key::Name(item), text: item, value: item },
-        (key, value) => Item { key: Key::Name(key), text: item, value },
-    };
-    text.items.iter().enumerate().map(item).collect()
+fn has_conflict<'t>(item: &Item<'t>, all: &Counterparts<'t>) -> bool {
+    counterparts_of(item, all).iter().any(|other| *other != item.value)
 }
 
 /// Returns the positions of the entries of a collection that are shown.
@@ -164,7 +143,7 @@ fn telling_entries(items: &[Item<'_>], counterparts: &Counterparts<'_>, others: 
     }
 
     let (conflicts, mut rest): (Vec<usize>, Vec<usize>) =
-        (0..items.len()).partition(|at| items[*at].conflicts(counterparts));
+        (0..items.len()).partition(|at| has_conflict(&items[*at], counterparts));
 
     // Logs diverge at their first conflict, and nodes work at their ends.
     let latest_conflicts = conflicts.iter().rev().take(MAX_CONFLICTS - 1);
@@ -172,7 +151,7 @@ fn telling_entries(items: &[Item<'_>], counterparts: &Counterparts<'_>, others: 
     shown.insert(items.len() - 1);
 
     // A node that lags lacks many entries, so an entry says more if fewer nodes have it.
-    let holders = |at: &usize| items[*at].counterparts(counterparts).len();
+    let holders = |at: &usize| counterparts_of(&items[*at], counterparts).len();
     rest.compact_sort_by_key(|at| (holders(at), Reverse(*at)));
     for (rank, position) in rest.into_iter().take(MAX_ENTRIES).enumerate() {
         let is_rare = 2 * holders(&position) < others;

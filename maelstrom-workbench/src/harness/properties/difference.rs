@@ -1,13 +1,15 @@
 //! What differs between two values, read from their `Debug` texts.
 //!
-//! That works for any type: sets, maps, lists and structs print themselves with brackets and commas. A text that is written
-//! otherwise is shown around its first difference.
+//! A text without brackets and commas is shown around its first difference.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use maelstrom_check::__private::{CompactCollect, CompactSort};
 
-use crate::harness::checker::format::truncated;
+use crate::{
+    base::debug_text::{Bracketed, Item, Key},
+    harness::checker::format::truncated,
+};
 
 /// The number of sentences, of examples in one, and of characters in an example.
 const MAX_SENTENCES: usize = 4;
@@ -20,14 +22,6 @@ const MAX_DEPTH: usize = 16;
 struct Comparison<'n> {
     nodes: [&'n str; 2],
     sentences: Vec<String>,
-}
-
-/// A text such as `{1, 2}`, `Some(3)` or `Log { entries: [4] }`.
-pub(super) struct Bracketed<'t> {
-    /// All up to the first item, with the bracket.
-    pub(super) opening: &'t str,
-    pub(super) items: Vec<&'t str>,
-    pub(super) closing: &'t str,
 }
 
 /// Returns a few short sentences on what one of two nodes has and the other lacks.
@@ -78,36 +72,36 @@ impl Comparison<'_> {
     }
 
     /// Compares sets, maps or structs.
-    fn compare_entries(&mut self, path: &[&str], items: [&[&str]; 2]) {
-        let keys =
-            items.map(|items| -> BTreeSet<&str> { items.iter().map(|it| entry(it).0).compact_collect() });
+    fn compare_entries(&mut self, path: &[&str], items: [&[Item<'_>]; 2]) {
+        let values = items.map(|items| -> BTreeMap<Key<'_>, &str> {
+            items.iter().map(|item| (item.key, item.value)).compact_collect()
+        });
 
         for (side, other) in [(0, 1), (1, 0)] {
-            let own = items[side].iter().filter(|item| !keys[other].contains(entry(item).0));
-            self.add_lack(path, side, &own.copied().collect::<Vec<_>>());
+            let own = items[side].iter().filter(|item| !values[other].contains_key(&item.key));
+            self.add_lack(path, side, &own.map(|item| item.text).collect::<Vec<_>>());
         }
 
-        let of_other: BTreeMap<&str, &str> = items[1].iter().map(|item| entry(item)).compact_collect();
-        for (key, value) in items[0].iter().map(|item| entry(item)) {
-            if let Some(other) = of_other.get(key) {
-                self.compare(&[path, &[key]].concat(), [value, other]);
+        for item in items[0] {
+            if let (Key::Name(name), Some(other)) = (item.key, values[1].get(&item.key)) {
+                self.compare(&[path, &[name]].concat(), [item.value, other]);
             }
         }
     }
 
     /// Compares lists of different lengths, in which an element can occur several times.
-    fn compare_elements(&mut self, path: &[&str], items: [&[&str]; 2]) {
+    fn compare_elements(&mut self, path: &[&str], items: [&[Item<'_>]; 2]) {
         for (side, other) in [(0, 1), (1, 0)] {
             let mut unmatched = BTreeMap::<&str, usize>::new();
             for item in items[other] {
-                *unmatched.entry(item).or_default() += 1;
+                *unmatched.entry(item.text).or_default() += 1;
             }
 
             let mut own = Vec::new();
             for item in items[side] {
-                match unmatched.get_mut(item) {
+                match unmatched.get_mut(item.text) {
                     Some(count @ 1..) => *count -= 1,
-                    _ => own.push(*item),
+                    _ => own.push(item.text),
                 }
             }
             self.add_lack(path, side, &own);
@@ -115,10 +109,10 @@ impl Comparison<'_> {
     }
 
     /// Compares tuples, or lists of the same length.
-    fn compare_positions(&mut self, path: &[&str], [one, other]: [&[&str]; 2]) {
+    fn compare_positions(&mut self, path: &[&str], [one, other]: [&[Item<'_>]; 2]) {
         for (position, (item, other)) in one.iter().zip(other).enumerate() {
             let place = if one.len() == 1 { String::new() } else { position.to_string() };
-            self.compare(&[path, &[&place]].concat(), [item, other]);
+            self.compare(&[path, &[&place]].concat(), [item.text, other.text]);
         }
     }
 
@@ -149,101 +143,23 @@ impl Comparison<'_> {
     }
 }
 
-impl<'t> Bracketed<'t> {
-    pub(super) fn parse(text: &'t str) -> Option<Self> {
-        let (start, bracket) = outermost(text).find(|(_, sign)| matches!(sign, b'{' | b'[' | b'('))?;
-        let closing = match bracket {
-            b'{' => "}",
-            b'[' => "]",
-            _ => ")",
-        };
-
-        // The first bracket has to end with the text.
-        let content = text[start + 1..].strip_suffix(closing)?;
-        if outermost(content).any(|(_, sign)| matches!(sign, b'}' | b']' | b')')) {
-            return None;
-        }
-
-        let mut items = Vec::new();
-        let mut begin = 0;
-        for end in
-            outermost(content).filter(|(_, sign)| *sign == b',').map(|(at, _)| at).chain([content.len()])
-        {
-            items.push(content[begin..end].trim());
-            begin = end + 1;
-        }
-
-        items.retain(|item| !item.is_empty());
-        Some(Self { opening: &text[..=start], items, closing })
-    }
-}
-
 /// Returns a text in which all sets and maps are in order, since those of `HashSet` differ between equal values.
 fn sorted(text: &str, depth: usize) -> String {
-    let Some(Bracketed { opening, items, closing }) = Bracketed::parse(text).filter(|_| depth < MAX_DEPTH)
-    else {
-        return text.to_owned();
-    };
+    let Some(own) = Bracketed::parse(text).filter(|_| depth < MAX_DEPTH) else { return text.to_owned() };
 
-    let sorted_item = |item: &&str| match entry(item) {
-        (element, "") => sorted(element, depth + 1),
-        (key, value) => format!("{}: {}", sorted(key, depth + 1), sorted(value, depth + 1)),
+    let with_length_of_key = |item: &Item<'_>| {
+        let value = sorted(item.value, depth + 1);
+        let Some(key) = item.label().strip_suffix(": ") else { return (value.len(), value) };
+
+        (key.len(), format!("{}: {value}", sorted(key, depth + 1)))
     };
-    let mut items: Vec<String> = items.iter().map(sorted_item).collect();
+    let mut items: Vec<_> = own.items.iter().map(with_length_of_key).collect();
 
     // Shorter ones come first, so that numbers are in their order.
-    if opening == "{" {
-        items.compact_sort_by_key(|item| (entry(item).0.len(), item.clone()));
+    if own.opening == "{" {
+        items.compact_sort();
     }
-
-    let space = if opening.ends_with(" {") { " " } else { "" };
-    [opening, space, &items.join(", "), space, closing].concat()
-}
-
-/// Splits an item into its key and its value. An element of a set is a key without one.
-pub(super) fn entry(item: &str) -> (&str, &str) {
-    let colon = outermost(item).find(|(at, sign)| *sign == b':' && item[*at..].starts_with(": "));
-    colon.map_or((item, ""), |(at, _)| (&item[..at], &item[at + 2..]))
-}
-
-/// Returns the bytes outside of all quotes and brackets, with their positions. Brackets that open there are among them, and
-/// so are those that close none.
-fn outermost(text: &str) -> impl Iterator<Item = (usize, u8)> {
-    let bytes = text.as_bytes();
-    let (mut next, mut depth) = (0, 0_usize);
-
-    std::iter::from_fn(move || {
-        loop {
-            let (at, sign) = (next, *bytes.get(next)?);
-            let is_outermost = depth == 0;
-            next += quoted_length(&bytes[at..]).unwrap_or(1);
-
-            match sign {
-                b'{' | b'[' | b'(' => depth += 1,
-                b'}' | b']' | b')' => depth = depth.saturating_sub(1),
-                _ => {}
-            }
-            if is_outermost {
-                return Some((at, sign));
-            }
-        }
-    })
-}
-
-/// Returns the length of the string with which a text begins, or of a character that could be taken for punctuation.
-fn quoted_length(text: &[u8]) -> Option<usize> {
-    match text {
-        [b'\'', b'\\', _, b'\'', ..] => Some(4),
-        [b'\'', _, b'\'', ..] => Some(3),
-        [b'"', ..] => {
-            let mut end = 1;
-            while end < text.len() && text[end] != b'"' {
-                end += if text[end] == b'\\' { 2 } else { 1 };
-            }
-            Some(end + 1)
-        }
-        _ => None,
-    }
+    own.with_items(&items.into_iter().map(|(_, item)| item).collect::<Vec<_>>())
 }
 
 /// Shortens two texts to where they begin to differ.

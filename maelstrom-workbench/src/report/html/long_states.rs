@@ -9,6 +9,8 @@ use std::{
     ops::Range,
 };
 
+use crate::base::debug_text::{Bracketed, Item, Key};
+
 /// The length up to which states stay whole, and that up to which a value in a longer one does, in bytes.
 const MAX_WHOLE_STATE: usize = 10_000;
 const MAX_WHOLE_VALUE: usize = 500;
@@ -24,28 +26,6 @@ const MAX_DEPTH: usize = 16;
 
 /// The positions of two texts that are compared.
 pub(super) type Pair = [usize; 2];
-
-/// A text such as `{1: 2}`, `Some(3)` or `Log { entries: [4] }`.
-struct Collection<'t> {
-    opening: &'t str,
-    entries: Vec<Entry<'t>>,
-    closing: &'t str,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct Entry<'t> {
-    key: Key<'t>,
-    /// What precedes the value: `term: `, or nothing.
-    label: &'t str,
-    value: &'t str,
-}
-
-/// What makes entries of different texts counterparts. An element of a set is its own name.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Key<'t> {
-    Name(&'t str),
-    Position(usize),
-}
 
 /// Returns the states in their order, each abridged if any is long.
 pub(super) fn abridged(states: &[&str], compared: &[Pair]) -> Vec<String> {
@@ -79,13 +59,15 @@ fn values(texts: &[&str], compared: &[Pair], depth: usize) -> Vec<String> {
     let compared = compared.iter().map(|pair| pair.map(|at| positions[at]));
     let compared: Vec<Pair> = compared.filter(|[one, other]| one != other).collect();
 
-    let collections: Vec<_> = texts.iter().map(|text| Collection::parse(text)).collect();
+    let collections: Vec<_> = texts.iter().map(|text| Bracketed::parse(text)).collect();
     let kept = kept_keys(&collections, &compared);
     let inner = long_entries(&collections, &kept, &compared, depth);
     let spans = differing_spans(&texts, &compared);
 
     let short = |(at, text): (usize, &&str)| match &collections[at] {
-        Some(collection) => collection.write(&kept, |entry| inner.get(&entry.key).map(|values| &*values[at])),
+        Some(collection) => {
+            write(collection, &kept, |entry| inner.get(&entry.key).map(|values| &*values[at]))
+        }
         // Other texts may have brackets, without which the value around them could not be read.
         None if text.len() > MAX_WHOLE_VALUE && (depth == 0 || text.starts_with('"')) => {
             excerpts(text, &spans)
@@ -96,16 +78,16 @@ fn values(texts: &[&str], compared: &[Pair], depth: usize) -> Vec<String> {
     positions.into_iter().map(|at| short[at].clone()).collect()
 }
 
-fn kept_keys<'t>(collections: &[Option<Collection<'t>>], compared: &[Pair]) -> HashSet<Key<'t>> {
+fn kept_keys<'t>(collections: &[Option<Bracketed<'t>>], compared: &[Pair]) -> HashSet<Key<'t>> {
     let mut kept = HashSet::new();
 
     for collection in collections.iter().flatten() {
         let count = if collection.has_fields() { MAX_FIELDS } else { END_ENTRIES };
-        kept.extend(ends(&collection.entries, count).map(|entry| entry.key));
+        kept.extend(ends(&collection.items, count).map(|entry| entry.key));
     }
 
     for pair in compared {
-        let [one, other] = pair.map(|at| collections[at].as_ref().map_or(&[][..], |it| &it.entries));
+        let [one, other] = pair.map(|at| collections[at].as_ref().map_or(&[][..], |it| &it.items));
 
         // Most steps change one place, which is found without hashing.
         let start = shared(one.iter(), other.iter());
@@ -123,13 +105,13 @@ fn kept_keys<'t>(collections: &[Option<Collection<'t>>], compared: &[Pair]) -> H
 
 /// Abridges the long values of the entries that are kept. Returns them by key, with one for each collection.
 fn long_entries<'t>(
-    collections: &[Option<Collection<'t>>],
+    collections: &[Option<Bracketed<'t>>],
     kept: &HashSet<Key<'t>>,
     compared: &[Pair],
     depth: usize,
 ) -> HashMap<Key<'t>, Vec<String>> {
     let entries = collections.iter().enumerate().flat_map(|(at, collection)| {
-        collection.iter().flat_map(|it| &it.entries).map(move |entry| (at, entry))
+        collection.iter().flat_map(|it| &it.items).map(move |entry| (at, entry))
     });
 
     let long = entries.clone().filter(|(_, it)| it.value.len() > MAX_WHOLE_VALUE && kept.contains(&it.key));
@@ -178,77 +160,21 @@ fn shared<T: PartialEq>(one: impl Iterator<Item = T>, other: impl Iterator<Item 
     one.zip(other).take_while(|(one, other)| one == other).count()
 }
 
-impl<'t> Collection<'t> {
-    fn parse(text: &'t str) -> Option<Self> {
-        let bytes = text.as_bytes();
-        let bracket = text.find(['{', '[', '(', '"', '\'']).filter(|at| !b"\"'".contains(&bytes[*at]))?;
-        let (mut entries, mut depth) = (Vec::new(), 0_usize);
-        let (mut at, mut start, mut colon) = (bracket + 1, bracket + 1, None);
+/// Writes the entries that are kept, and counts the others. `abridged` returns the value of an entry, unless that stays as it is.
+fn write<'t, 'v>(
+    collection: &Bracketed<'t>,
+    kept: &HashSet<Key<'t>>,
+    abridged: impl Fn(&Item<'t>) -> Option<&'v str>,
+) -> String {
+    let mut parts = Vec::new();
+    let mut next = 0;
 
-        loop {
-            match (*bytes.get(at)?, depth) {
-                (b'{' | b'[' | b'(', _) => depth += 1,
-                (b'}' | b']' | b')', 1..) => depth -= 1,
-                (b':', 0) if bytes.get(at + 1) == Some(&b' ') => colon = colon.or(Some(at + 1)),
-                (sign @ (b',' | b'}' | b']' | b')'), 0) => {
-                    let is_keyed = bytes[bracket] == b'{';
-                    let split = colon.take().filter(|_| is_keyed).map_or(start, |space| space + 1);
-                    let (label, value) = (text[start..split].trim_start(), text[split..at].trim());
-
-                    let name = if label.is_empty() { value } else { label };
-                    let key = if is_keyed { Key::Name(name) } else { Key::Position(entries.len()) };
-                    entries.extend((!name.is_empty()).then_some(Entry { key, label, value }));
-
-                    if sign != b',' {
-                        let (opening, closing) = (&text[..=bracket], &text[at..]);
-                        return (closing.len() == 1).then_some(Self { opening, entries, closing });
-                    }
-                    start = at + 1;
-                }
-                _ => {}
-            }
-            at += token_length(&bytes[at..]);
-        }
+    for (at, entry) in collection.items.iter().enumerate().filter(|(_, entry)| kept.contains(&entry.key)) {
+        parts.extend((at > next).then(|| format!("… {} more", at - next)));
+        parts.push([entry.label(), abridged(entry).unwrap_or(entry.value)].concat());
+        next = at + 1;
     }
-
-    fn is_struct(&self) -> bool {
-        self.opening.ends_with(" {")
-    }
-
-    fn has_fields(&self) -> bool {
-        self.is_struct() || self.closing == ")"
-    }
-
-    /// `abridged` returns the value of an entry, unless that stays as it is.
-    fn write<'v>(&self, kept: &HashSet<Key<'t>>, abridged: impl Fn(&Entry<'t>) -> Option<&'v str>) -> String {
-        let mut parts = Vec::new();
-        let mut next = 0;
-
-        for (at, entry) in self.entries.iter().enumerate().filter(|(_, entry)| kept.contains(&entry.key)) {
-            parts.extend((at > next).then(|| format!("… {} more", at - next)));
-            parts.push([entry.label, abridged(entry).unwrap_or(entry.value)].concat());
-            next = at + 1;
-        }
-
-        let space = if self.is_struct() { " " } else { "" };
-        [self.opening, space, &parts.join(", "), space, self.closing].concat()
-    }
-}
-
-/// Returns the length of the string or the character literal with which a text begins, or else 1.
-fn token_length(text: &[u8]) -> usize {
-    match text {
-        [b'\'', b'\\', _, b'\'', ..] => 4,
-        [b'\'', _, b'\'', ..] => 3,
-        [b'"', ..] => {
-            let mut end = 1;
-            while end < text.len() && text[end] != b'"' {
-                end += if text[end] == b'\\' { 2 } else { 1 };
-            }
-            end + 1
-        }
-        _ => 1,
-    }
+    collection.with_items(&parts)
 }
 
 #[cfg(test)]
@@ -278,7 +204,7 @@ mod tests {
             let short = abridged(&[&before, &state(change, at)], &[[0, 1]]);
 
             assert!(short[1].contains("777777") && short[1].len() < 1_000, "{short:#?}");
-            assert!(short.iter().all(|text| Collection::parse(text).is_some_and(|it| it.entries.len() == 5)));
+            assert!(short.iter().all(|text| Bracketed::parse(text).is_some_and(|it| it.items.len() == 5)));
         }
     }
 

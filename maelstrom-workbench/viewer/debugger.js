@@ -38,14 +38,14 @@ function row({ subject, name, fields, actions }) {
  * @param {MenuEntry[]} next
  */
 function nextSteps(next) {
-  const linkOf = (/** @type {MenuEntry} */ { route }) => route?.id ?? "";
+  const linkOf = (/** @type {MenuEntry} */ { route }) => route ?? "";
   const links = [...new Set(next.map(linkOf))].sort(
     (a, b) => Number(!a) - Number(!b) || a.localeCompare(b, "en", { numeric: true }),
   );
 
   return links.map((link) => {
     const entries = next.filter((entry) => linkOf(entry) === link);
-    const name = make("h3", {}, entries[0].route?.label ?? "nodes");
+    const name = make("h3", {}, link || "nodes");
     return make("div", {}, name, make("ul", {}, ...entries.map(row)));
   });
 }

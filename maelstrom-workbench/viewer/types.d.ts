@@ -98,7 +98,7 @@ export interface LogFile {
 export interface MenuEntry {
   subject: string;
   name: string;
-  route: { id: string; label: string } | null;
+  route: string | null;
   fields: string | null;
   actions: Anchor[];
 }

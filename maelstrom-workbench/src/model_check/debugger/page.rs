@@ -22,7 +22,7 @@ use crate::{
     },
     report::html::{
         Controls, ReportData, ReportPage, RunInfo,
-        menu::{Anchor, Menu, MenuEntry, Route},
+        menu::{Anchor, Menu, MenuEntry},
     },
 };
 
@@ -187,12 +187,10 @@ impl ByHand {
     fn message_entry(&self, label: &Label) -> MenuEntry {
         let brief = self.brief(label);
         let Label { src, dest, .. } = if self.space.setup.has_sessions() { label } else { &brief };
-        let link = format!("{src} → {dest}");
-        let route = Route { id: link.clone(), label: link };
 
         MenuEntry {
             subject: label.to_string(),
-            route: Some(route),
+            route: Some(format!("{src} → {dest}")),
             fields: label.fields.clone(),
             ..MenuEntry::named(&brief.kind)
         }

@@ -33,19 +33,11 @@ pub(crate) struct MenuEntry {
     pub(crate) subject: String,
     /// The kind of the message, or the name of the node.
     pub(crate) name: String,
-    /// The link of a message.
-    pub(crate) route: Option<Route>,
+    /// The sender and the receiver of a message.
+    pub(crate) route: Option<String>,
     /// Its fields as JSON, if it has any.
     pub(crate) fields: Option<String>,
     pub(crate) actions: Vec<Anchor>,
-}
-
-/// The sender and the receiver of a message.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Route {
-    /// It tells clients apart.
-    pub(crate) id: String,
-    pub(crate) label: String,
 }
 
 /// A link of the page.

@@ -347,7 +347,7 @@ fn a_request_is_offered_once_and_one_step_is_not_plural() {
     let debugger = Debugger::open("1");
     let page = debugger.first_page();
     let rows: Vec<String> = items(&page["menu"]["next"])
-        .map(|entry| format!("{} {} {}", entry["route"]["label"], entry["name"], entry["fields"]))
+        .map(|entry| format!("{} {} {}", entry["route"], entry["name"], entry["fields"]))
         .collect();
     assert_eq!(rows.iter().collect::<BTreeSet<_>>().len(), rows.len(), "{rows:#?}");
     assert!(action(&page, "read", "deliver").is_some());

@@ -165,19 +165,22 @@ impl MessageEvent {
 
     /// Describes it without its own time: `` `vote` from n1 to n0 was dropped ``.
     pub fn what(&self) -> String {
-        let MessageFault { from, to, kind, fate, .. } = &self.fault;
-        let kind = self.carries.as_deref().unwrap_or(kind);
+        let message = self.message();
 
-        match *fate {
-            Fate::Drop => format!("`{kind}` from {from} to {to} was dropped"),
-            Fate::Delay(latency) => {
-                format!("`{kind}` from {from} to {to} took {}", format::time(nanos(latency)))
-            }
+        match self.fault.fate {
+            Fate::Drop => format!("{message} was dropped"),
+            // The run may have ended before it arrived.
+            Fate::Delay(latency) => format!("{message} was delayed by {}", format::time(nanos(latency))),
             Fate::Hold { latency } => {
-                format!("`{kind}` from {from} to {to} held up its link for {}", format::time(nanos(latency)))
+                format!("{message} held up its link for {}", format::time(nanos(latency)))
             }
             Fate::Copy(age) => {
-                format!("a copy of `{kind}` from {from} reached {to} {} late", format::time(nanos(age)))
+                let MessageFault { from, to, .. } = &self.fault;
+                format!(
+                    "a copy of `{}` from {from} reached {to} {} late",
+                    self.kind(),
+                    format::time(nanos(age))
+                )
             }
         }
     }
@@ -193,8 +196,11 @@ impl MessageEvent {
     }
 
     fn message(&self) -> String {
-        let MessageFault { from, to, kind, .. } = &self.fault;
-        format!("`{}` from {from} to {to}", self.carries.as_deref().unwrap_or(kind))
+        format!("`{}` from {} to {}", self.kind(), self.fault.from, self.fault.to)
+    }
+
+    fn kind(&self) -> &str {
+        self.carries.as_deref().unwrap_or(&self.fault.kind)
     }
 }
 

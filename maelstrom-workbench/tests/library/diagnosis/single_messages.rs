@@ -110,7 +110,7 @@ fn a_drop_hits_the_next_message_or_a_later_one() {
 fn a_delayed_message_is_overtaken() {
     let run = run_with(0, "delay-message", r#", "latency": 150000000"#);
     assert_eq!(told(&run), [10, 1, 100]);
-    assert_eq!(events(&run), ["at 0.10 s `more` from n0 to n1 took 150 ms"]);
+    assert_eq!(events(&run), ["at 0.10 s `more` from n0 to n1 was delayed by 150 ms"]);
 }
 
 #[test]

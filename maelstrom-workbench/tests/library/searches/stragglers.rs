@@ -131,7 +131,7 @@ fn a_shrunk_run_keeps_the_order_of_its_links() {
     let failure = panic_of(|| report.assert_valid());
 
     assert_eq!(failure.matches("held up its link for").count(), 1, "{failure}");
-    assert!(!failure.contains(" took "), "{failure}");
+    assert!(!failure.contains(" was delayed by "), "{failure}");
 }
 
 #[test]

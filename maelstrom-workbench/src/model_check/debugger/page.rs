@@ -2,8 +2,6 @@
 
 use std::path::Path;
 
-use maelstrom_check::__private::{client_names, name_client};
-
 use super::{ByHand, earlier_steps::earlier_steps, query::Place, tree::PointId};
 use crate::{
     base::{
@@ -13,7 +11,6 @@ use crate::{
     },
     harness::{
         checker::{Verdict, format::count},
-        record::Run,
         unreadable::version_name,
     },
     model_check::{
@@ -59,7 +56,6 @@ impl ByHand {
         }
 
         let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
-        tell_lanes_apart(&mut run);
         ReportPage::of(&run, data).with_controls(controls, menu).html()
     }
 
@@ -265,19 +261,6 @@ impl ByHand {
             let opening = format!("{}, up to ", count(point.depth, "step"));
             Some(self.step_anchor(&opening, last, place.address_of(leaf)))
         })
-    }
-}
-
-/// A client has a process, and so a lane, for each node that it has called. This adds the node to the names that would be equal.
-fn tell_lanes_apart(run: &mut Run) {
-    let names = client_names(&run.history).clone();
-
-    for (&process, name) in &names {
-        if names.values().filter(|other| *other == name).count() > 1
-            && let Some(node) = run.schedule.node_of(process)
-        {
-            name_client(&mut run.history, process, &format!("{name} at {}", run.schedule.nodes[node]));
-        }
     }
 }
 

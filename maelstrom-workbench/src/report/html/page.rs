@@ -17,7 +17,7 @@ use super::{
     steps::{self, ShownStatus},
 };
 use crate::{
-    base::history::History,
+    base::history::{History, Process},
     harness::{
         checker::{CheckResult, LegalOrder},
         record::{Run, StoredBytes},
@@ -109,7 +109,7 @@ impl ReportPage {
             timers: steps::timers(run, &data.states),
             legal_order: Focus::of(run).evidence.legal_order,
             labels: Labels::of(run, &data),
-            client_names: client_names(&run.history).clone(),
+            client_names: names_of_lanes(run),
             bytes: run.counted_bytes().map(StoredBytes::from),
             log_lead: if data.info.is_simulated {
                 history_time(run.history_start, Duration::ZERO)
@@ -197,4 +197,19 @@ impl ReportData {
             .replacen("{{scripts}}", &scripts::elements("main.js"), 1)
             .replacen("{{data}}", data, 1)
     }
+}
+
+/// A client has a process, and so a lane, for each node that it has called. This adds the node to the names that would be equal.
+fn names_of_lanes(run: &Run) -> BTreeMap<u64, String> {
+    let names = client_names(&run.history);
+    let mut counts = BTreeMap::<&String, usize>::new();
+    for name in names.values() {
+        *counts.entry(name).or_default() += 1;
+    }
+
+    let name_of_lane = |(&process, name): (&u64, &String)| {
+        let node = (counts[name] > 1).then(|| run.history.node_of(Process::Client(process))).flatten();
+        (process, node.map_or_else(|| name.clone(), |node| format!("{name} at {node}")))
+    };
+    names.iter().map(name_of_lane).collect()
 }

@@ -72,6 +72,8 @@ pub(crate) fn the_recovery_shows_a_lost_value(driver: &Driver) {
     wait_for_verdict("✕ invalid");
     screen.keep("after-recovery");
     assert!(screen.texts("#by-hand form, #next-steps a").is_empty(), "no step can follow");
+    let story = screen.texts(".story .link");
+    assert_eq!(story.iter().filter(|step| step.starts_with("the recovery begins")).count(), 1, "{story:?}");
 
     // The way back has the focus.
     screen.browser.act(&[Action::Press(Key::Enter)]).unwrap();

@@ -10,11 +10,13 @@ use super::{
     trace::Label,
     violation::Violation,
 };
-use crate::harness::{checker::format::count, record::ToldTraceStep};
+use crate::harness::{
+    checker::format::count,
+    record::{RECOVERY_BEGINS, ToldTraceStep},
+};
 
 /// The number of the last calls of a setup that are listed.
 const MAX_TOLD_CALLS: usize = 8;
-const RECOVERY_BEGINS: &str = "the recovery begins: no more faults, and messages arrive at once";
 
 /// It grows along with the recording of a trace.
 pub(super) struct Commentary {

@@ -15,7 +15,10 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
 pub use self::entry::StoryTarget;
-pub(crate) use self::{entry::Entry, trace::ToldTraceStep};
+pub(crate) use self::{
+    entry::Entry,
+    trace::{RECOVERY_BEGINS, ToldTraceStep},
+};
 use self::{
     statuses::Statuses,
     steps::{Detail, StepKind, Steps, ToldStep},
@@ -112,6 +115,7 @@ impl Run {
         // A message comes before the status that it has changed.
         let mut entries = self.ending(telling, steps.length()).map_or_default(|it| it.messages);
         entries.extend(steps.entries(&statuses, Detail::Full));
+        entries.extend(self.recovery_entry());
         entries.compact_sort_by_key(|entry| entry.time);
         entries
     }

@@ -11,6 +11,8 @@ use crate::{
     harness::record::Run,
 };
 
+pub(crate) const RECOVERY_BEGINS: &str = "the recovery begins: no more faults, and messages arrive at once";
+
 /// A step of a trace or of its recovery, with its effects.
 #[derive(Clone, Debug)]
 pub(crate) struct ToldTraceStep {
@@ -29,6 +31,12 @@ impl Run {
         };
 
         self.trace_steps.iter().map(entry).collect()
+    }
+
+    /// The step debugger has a recovery too, but tells operations and faults rather than all steps.
+    pub(super) fn recovery_entry(&self) -> Option<Entry> {
+        let time = nanos(self.recovery_start?.saturating_sub(self.history_start));
+        Some(Entry::new(time, RECOVERY_BEGINS.to_owned(), StoryTarget::Run))
     }
 
     /// Returns the message that a step delivers or loses, or else its node.

@@ -1,11 +1,10 @@
 // The content of the cells in the table of changes.
 
-import { isRestart } from "./change_events.js";
 import { fieldsOf, shapeOf } from "./debug_text.js";
 import { WHOLE_STATE } from "./differences.js";
 import { make } from "./dom.js";
 import { filter } from "./filter.js";
-import { clock, cut, duration, plural } from "./format.js";
+import { clock, cut, plural } from "./format.js";
 import { messages } from "./messages.js";
 import { abridged, compact, shownValues } from "./shown_values.js";
 import { statusLabel } from "./statuses.js";
@@ -39,7 +38,7 @@ const dim = (...content) => make("span", { className: "dim" }, ...content);
  * @param {number} rowTime
  */
 export function linesOf(event, rowTime) {
-  const { k, timer, changes, status, repeats, isStopped, isFailing } = event;
+  const { changes, status, states, k, isStopped, isFailing } = event;
   const when = clock(event.time) === clock(rowTime) ? [] : [dim(` at ${clock(event.time)}`)];
   if (isStopped) {
     const receiver = messages.word("dest", k) === event.node ? [] : [dim(` to ${messages.word("dest", k)}`)];
@@ -53,13 +52,24 @@ export function linesOf(event, rowTime) {
     .filter(isTelling)
     .map((reply) => line("", ...sent(reply, event)));
 
+  const late = event.lateness ? [", ", make("span", { className: "lost" }, `sent ${event.lateness} earlier`)] : [];
+
   return [
-    line("", ...(repeats ? summaryOf(repeats) : k < 0 ? [dim(timer)] : [...received(k), ...lateness(event)]), ...when),
+    line("", ...causeOf(event), ...when, ...late),
+    ...(states[0] === undefined && !event.start ? [line("dim", "its changes are not known")] : []),
     ...limited(changes.map(changeLine), isFailing ? 2 * MAX_CHANGES : MAX_CHANGES),
     ...(event.undone?.length ? [line("dim", `changed, and changed back: ${event.undone.join(", ")}`)] : []),
-    ...(status === undefined ? [] : [line("", statusLabel(status))]),
+    ...(status === null ? [] : [line("", statusLabel(status))]),
     ...limited(replies, MAX_LISTED),
   ];
+}
+
+/** @param {NodeEvent} event */
+function causeOf({ k, timer, start, repeats }) {
+  if (repeats) return summaryOf(repeats);
+
+  const handled = k >= 0 ? received(k) : timer ? [dim(timer)] : [];
+  return start ? [...handled, handled.length ? ", then " : "", make("b", {}, start)] : handled;
 }
 
 /**
@@ -93,8 +103,6 @@ const askedBy = (request) =>
  * @param {number} k
  */
 function received(k) {
-  if (isRestart(k)) return [make("b", {}, "restart")];
-
   const asked = askedBy(messages.at(messages.all.answers[k]));
   return [dim(`${messages.hasClient(k) ? "client" : messages.word("src", k)} → `), ...content(k), ...asked];
 }
@@ -110,10 +118,6 @@ function sent(k, step) {
 
   return [dim(`↩ ${receiver}`), `${messages.word("kind", k)} ${fieldsText(k)}`, ...asked];
 }
-
-/** @param {NodeEvent} event */
-const lateness = ({ k, time, isLate }) =>
-  isLate ? [make("span", { className: "lost" }, ` sent ${duration(time - messages.all.sent[k])} earlier`)] : [];
 
 /** @param {NodeEvent[]} repeats */
 function summaryOf(repeats) {
@@ -138,13 +142,13 @@ function changeLine(change) {
  * @param {NodeEvent} event
  * @param {string} text in lower case
  */
-export function lineWith({ k, timer, changes, status }, text) {
+export function lineWith({ timer, changes, status }, text) {
   const has = (/** @type {string} */ it) => it.toLowerCase().includes(text);
   const isFound = (/** @type {Difference} */ { path, before = "", after = "" }) =>
     [before, after].flatMap((value) => [value, compact(value)]).some((value) => has(`${path}: ${value}`));
 
   const change = changes.find(isFound);
-  return change ? changeLine(change).textContent : [status ?? "", k < 0 ? timer : ""].find(has);
+  return change ? changeLine(change).textContent : [status ?? "", timer].find(has);
 }
 
 /**

@@ -1,13 +1,13 @@
-// What the table of changes tells: the steps of nodes with what they changed, and the messages that were stopped.
+// The events of the table of changes, which `report/html/table.rs` lists: what each has changed, and which are shown or folded.
 
 import { differences, fieldOf } from "./differences.js";
 import { filter } from "./filter.js";
 import { plain } from "./format.js";
 import { messages } from "./messages.js";
-import { labelOf, lastUntil, operationAt, report } from "./report.js";
-import { statuses } from "./statuses.js";
+import { isDown, report } from "./report.js";
 
 /** @import { Difference } from "./differences.js" */
+/** @import { TableEvent } from "./types.js" */
 
 /** The number of events that changed nothing up to which all are shown, and the number of last ones that are shown of more. */
 const MAX_QUIET = 24;
@@ -15,166 +15,35 @@ const LAST_QUIET = 8;
 /** The number of events up to which nothing is folded, and the number of like steps from which they are repeats. */
 const MAX_UNFOLDED = 20;
 const MIN_REPEATS = 4;
-/** A message is late if it takes this long, in µs, and so many times as long as most. */
-const MIN_LATE = 20_000;
-const LATE_FACTOR = 4;
-/** The time that a sync takes at most, in µs. */
-const MAX_SYNC = 20_000;
 
 /**
- * A step of a node, several folded steps, or a message that did not reach the node.
- * @typedef {object} NodeEvent
+ * An event of the report with its changes, or several steps that are folded.
+ * @typedef {TableEvent & Comparison} NodeEvent
+ *
+ * @typedef {object} Comparison
  * @property {number} key the position of its step, or a negative number for a stopped message
- * @property {number} time
- * @property {string} node
  * @property {number} k the position of its message, or -1
- * @property {string} timer the name of its timer, if it is known
+ * @property {boolean} isStopped
  * @property {(string | undefined)[]} states before and after
  * @property {Difference[]} changes
- * @property {number[]} replies the positions of the replies that it sent
- * @property {string} [status] if that has changed
- * @property {boolean} [isStopped]
- * @property {boolean} [isLate]
- * @property {boolean} [isFailing]
  * @property {NodeEvent[]} [repeats] the steps that it stands for
  * @property {string[]} [undone] the fields that those have changed, with no net change
  */
 
-/** Returns all events in the order of time. */
-export function allEvents() {
-  const events = [...steps(), ...stoppedMessages()].sort((a, b) => a.time - b.time);
-
-  addReplies(events);
-  addStatuses(events);
-  markLate(events);
-  markFailure(events);
-  return events;
-}
-
-/** @returns {NodeEvent[]} */
-function steps() {
-  const { steps, texts } = report.states;
-  /** @type {Map<number, string>} */
-  const last = new Map();
-  const timers = new Map(report.timers);
-
-  return steps.flatMap(([time, position, id, text], number) => {
-    const states = [last.get(position), texts[text]];
-    last.set(position, texts[text]);
-
-    const k = messages.at(id);
-    if (time < 0) return [];
-
-    const timer = plain(timers.get(number) ?? (id < 0 ? "a timer" : "a message"));
+/**
+ * Returns all events in the order of time.
+ * @returns {NodeEvent[]}
+ */
+export const allEvents = () =>
+  report.table.events.map((event) => {
+    const k = event.message ?? -1;
+    const states = event.texts.map((text) => report.states.texts[text ?? -1]);
     const changes = states[0] === undefined ? [] : differences(states[0], states[1]);
-    return [{ key: number, time, node: report.nodes[position], k, timer, states, changes, replies: [] }];
+
+    const replies = event.replies.filter((reply) => !filter.setUp[reply]);
+    const timer = plain(event.timer);
+    return { ...event, key: event.step ?? -1 - k, k, isStopped: event.step === null, timer, states, changes, replies };
   });
-}
-
-/** @param {number} k */
-export const isRestart = (k) => k >= 0 && messages.word("kind", k) === "init" && messages.all.sent[k] > 0;
-
-/** @returns {NodeEvent[]} */
-function stoppedMessages() {
-  // A service has no column.
-  const nodeOf = (/** @type {number} */ k) =>
-    [messages.word("dest", k), messages.word("src", k)].find((name) => report.nodes.includes(name)) ?? "";
-  const start = report.states.steps[0][0];
-
-  return messages
-    .where((k) => messages.isStopped(k) && nodeOf(k) !== "" && messages.arrival(k) >= start)
-    .map((k) => {
-      const event = { key: -1 - k, time: messages.arrival(k), node: nodeOf(k), k, timer: "" };
-      return { ...event, states: [], changes: [], replies: [], isStopped: true };
-    });
-}
-
-/**
- * Returns a function that finds the last step of a node until a time.
- * @param {NodeEvent[]} events
- */
-function finderOfSteps(events) {
-  const byNode = Map.groupBy(
-    events.filter(({ isStopped }) => !isStopped),
-    ({ node }) => node,
-  );
-
-  return (/** @type {string} */ node, /** @type {number} */ at) => {
-    const own = byNode.get(node) ?? [];
-    return /** @type {NodeEvent | undefined} */ (own[lastUntil(own, ({ time }) => time, at)]);
-  };
-}
-
-/** @param {NodeEvent[]} events */
-function addReplies(events) {
-  const { answers, handled, id, sent } = messages.all;
-  const stepAt = finderOfSteps(events);
-  const changeAt = finderOfSteps(events.filter(({ changes }) => changes.length));
-  const byMessage = new Map(events.filter(({ k, isStopped }) => k >= 0 && !isStopped).map((it) => [id[it.k], it]));
-
-  for (const k of messages.where((k) => answers[k] >= 0 && !filter.setUp[k])) {
-    const sender = messages.word("src", k);
-    const ofMessage = byMessage.get(handled[k]);
-    const step = ofMessage?.node === sender && ofMessage.time === sent[k] ? ofMessage : stepAt(sender, sent[k]);
-
-    // A reply that waits for a sync is sent in a step of its own, shortly after its request has made a change.
-    const change = changeAt(sender, sent[k]);
-    const isAsked = change && change.k >= 0 && id[change.k] === answers[k] && sent[k] - change.time <= MAX_SYNC;
-
-    // States may have been recorded for only a part of the run. Both times were rounded to µs.
-    const isThen = step && sent[k] - step.time <= 1;
-    if (isAsked && (!isThen || step.k < 0)) change.replies.push(k);
-    else if (isThen) step.replies.push(k);
-  }
-}
-
-/** @param {NodeEvent[]} events */
-function addStatuses(events) {
-  const stepAt = finderOfSteps(events);
-
-  for (const [node, changes] of statuses.byNode) {
-    for (const { time, status } of changes.slice(1)) {
-      const step = stepAt(node, time);
-
-      // States may have been recorded for only a part of the run.
-      if (step && time - step.time <= MAX_SYNC) step.status = status;
-    }
-  }
-}
-
-/** @param {NodeEvent[]} events */
-function markLate(events) {
-  const delayOf = (/** @type {NodeEvent} */ { time, k }) => time - messages.all.sent[k];
-  const received = events.filter(({ k, isStopped }) => k >= 0 && !isStopped);
-
-  const delays = received.filter(({ k }) => !messages.hasClient(k)).map(delayOf);
-  const usual = delays.sort((a, b) => a - b)[delays.length >> 2] ?? 0;
-  for (const event of received) event.isLate = delayOf(event) > Math.max(MIN_LATE, LATE_FACTOR * usual);
-}
-
-/** Returns when the failure shows. An operation shows it by its reply. */
-export function timeOfFailure() {
-  const { target, time = report.end } = report.story.at(-1) ?? {};
-  return (target?.kind === "operation" && operationAt(target.id)?.completed) || time;
-}
-
-/**
- * Marks the step after which a property failed, or that sent the reply which a checker rejects.
- * @param {NodeEvent[]} events
- */
-function markFailure(events) {
-  const { target, time } = report.story.at(-1) ?? {};
-  if (!target || time === undefined || report.verdict !== "invalid") return;
-
-  const isRejected = (/** @type {number} */ k) =>
-    target.kind === "operation" && messages.hasClient(k) && messages.all.operation[k] === target.id;
-  // Both times were rounded to µs.
-  const isThen = (/** @type {NodeEvent} */ event) =>
-    Math.abs(event.time - time) <= 1 && (target.kind === "node" ? event.node === target.id : event.changes.length > 0);
-
-  const failing = events.findLast(({ replies }) => replies.some(isRejected)) ?? events.findLast(isThen);
-  if (failing && !failing.isStopped) failing.isFailing = true;
-}
 
 /**
  * Returns the events that the table has, and those that are left out since they changed nothing.
@@ -200,7 +69,7 @@ export const isVisible = (event) =>
   (event.k < 0 || !filter.hidden.has(filter.types[filter.typeOf[event.k]].name));
 
 /** @param {NodeEvent} event */
-export const isSetUp = ({ k, isStopped }) => k >= 0 && !isStopped && filter.isFolded(k) && !isRestart(k);
+export const isSetUp = ({ k, isStopped }) => k >= 0 && !isStopped && filter.isFolded(k);
 
 /** @param {NodeEvent} event */
 export const withVisibleChanges = (event) => ({ ...event, changes: withoutHidden(event.changes) });
@@ -209,25 +78,35 @@ export const withVisibleChanges = (event) => ({ ...event, changes: withoutHidden
 const withoutHidden = (changes) => changes.filter((change) => !filter.hiddenFields.has(fieldOf(change)));
 
 /** @param {NodeEvent} event */
-const isQuiet = ({ changes, status, isFailing }) => !changes.length && status === undefined && !isFailing;
+const isQuiet = ({ changes, status, start, isFailing }) => !changes.length && status === null && !start && !isFailing;
 
 /**
  * A step that changes nothing can still be the wrong decision: a stale reply, or a request that is ignored.
  * @param {NodeEvent[]} quiet
  */
 function worthShowing(quiet) {
-  const isTelling = (/** @type {NodeEvent} */ { k, replies, isStopped, isLate }) =>
-    replies.length || isStopped || isLate || (k >= 0 && (messages.all.answers[k] < 0 || isFromService(k)));
-  const contentOf = (/** @type {NodeEvent} */ { node, k, replies, isStopped }) =>
-    JSON.stringify([node, isStopped, [k, requestOf(k), ...replies].map((it) => it >= 0 && messages.describe(it))]);
+  const isTelling = (/** @type {NodeEvent} */ { k, replies, isStopped, lateness }) =>
+    replies.length || isStopped || lateness || (k >= 0 && (messages.all.answers[k] < 0 || isFromService(k)));
+  const isEvidence = (/** @type {NodeEvent} */ { k, replies }) =>
+    [k, ...replies].some((it) => report.evidence.includes(messages.all.operation[it]));
+
+  const contentOf = (/** @type {NodeEvent} */ event) => {
+    const { node, time, k, replies, isStopped } = event;
+
+    // A node that is down misses everything, so one message of each type says enough.
+    if (isStopped && isDown(node, time) && !isEvidence(event)) return `${node} ${messages.word("kind", k)}`;
+    return JSON.stringify([
+      node,
+      isStopped,
+      [k, requestOf(k), ...replies].map((it) => it >= 0 && messages.describe(it)),
+    ]);
+  };
 
   const firsts = [...Map.groupBy(quiet.filter(isTelling), contentOf).values()].map(([first]) => first);
   if (firsts.length <= MAX_QUIET) return firsts;
 
-  const failure = timeOfFailure();
-  const isEvidence = (/** @type {NodeEvent} */ { k, replies }) =>
-    [k, ...replies].some((it) => report.evidence.includes(messages.all.operation[it]));
-  const late = firsts.filter(({ isLate }) => isLate).slice(-LAST_QUIET);
+  const failure = report.table.failure?.time ?? report.end;
+  const late = firsts.filter(({ lateness }) => lateness).slice(-LAST_QUIET);
   const last = firsts.filter(({ time, replies, isStopped }) => time <= failure && (replies.length || isStopped));
 
   const evidence = firsts.filter(isEvidence);
@@ -257,8 +136,7 @@ function folded(events, mayFold) {
   /** @type {Map<string, NodeEvent[]>} The repeats of each node since its last other step. */
   const open = new Map();
 
-  const bounds = faultsWithRows().flatMap(({ start, end }) => [start, end ?? start]);
-  bounds.push(report.recovery ?? Infinity);
+  const bounds = report.table.bands.flatMap(({ time, until }) => [time, until ?? time]);
   bounds.sort((a, b) => b - a);
 
   for (const event of events) {
@@ -282,15 +160,13 @@ function folded(events, mayFold) {
   return groups.map(asOne).sort((a, b) => a.time - b.time);
 }
 
-/** A lost or a late message shows at that message. */
-export const faultsWithRows = () => report.faults.filter((fault) => labelOf(fault).kind !== "message");
-
 /** @param {NodeEvent} event */
 const standsOut = (event) =>
   isQuiet(event) ||
   event.isFailing ||
-  event.isLate ||
-  event.status !== undefined ||
+  event.lateness ||
+  event.start ||
+  event.status !== null ||
   [event.k, ...event.replies].some((k) => k >= 0 && messages.hasClient(k));
 
 /**

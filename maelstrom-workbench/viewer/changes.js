@@ -1,15 +1,7 @@
 // The table of changes, on which a failure opens: a column for each node, and a row for each step that changed something.
 
 import { finalLines, linesOf, lineWith, waitingLines } from "./change_cells.js";
-import {
-  allEvents,
-  faultsWithRows,
-  isSetUp,
-  isVisible,
-  shownEvents,
-  timeOfFailure,
-  withVisibleChanges,
-} from "./change_events.js";
+import { allEvents, isSetUp, isVisible, shownEvents, withVisibleChanges } from "./change_events.js";
 import { buttons, goTo, keyOf, moveFocus, placeOf, setStop } from "./change_places.js";
 import { fieldOf } from "./differences.js";
 import { by, make, mark, prose } from "./dom.js";
@@ -21,7 +13,7 @@ import { selection } from "./selection.js";
 
 /** @import { NodeEvent } from "./change_events.js" */
 /** @import { Place } from "./change_places.js" */
-/** @import { Fault } from "./types.js" */
+/** @import { Band, Fault } from "./types.js" */
 
 /** The number of rows that are shown at first, and that each click on "earlier rows" adds. */
 const ROWS_AT_ONCE = 300;
@@ -29,8 +21,8 @@ const ROWS_AT_ONCE = 300;
 const ROWS_ABOVE = 30;
 /** The time within which steps of different nodes may share a row, in µs. */
 const SHARED_TIME = 20_000;
-/** The length of the failure's text, and the number of fields that can be hidden. */
-const MAX_FAILURE = 400;
+/** The length of a text across all columns, and the number of fields that can be hidden. */
+const MAX_BAND = 400;
 const MAX_FIELDS = 60;
 
 /**
@@ -335,7 +327,10 @@ function rowsOf(events) {
   /** @type {Row[]} */
   const rows = [];
 
-  for (const row of [...faultRows(), ...recoveryRows(), ...singles, ...failureRows()].sort((a, b) => a.time - b.time)) {
+  const { bands, failure } = report.table;
+  for (const row of [...bands.map(bandRow), ...singles, ...(failure ? [bandRow(failure)] : [])].sort(
+    (a, b) => a.time - b.time,
+  )) {
     const [event] = row.events.values();
     const last = rows.at(-1);
 
@@ -358,28 +353,13 @@ function canJoin(event, row) {
   return !isCaused && event.time - row.time <= SHARED_TIME;
 }
 
-/** @returns {Row[]} */
-function faultRows() {
-  return faultsWithRows().map(({ what, start, end }) => {
-    const text = end !== null && end > start ? `${what}, until ${clock(end)}` : what;
-    return { time: start, events: new Map(), text, className: "fault" };
-  });
-}
-
-/** @returns {Row[]} */
-function recoveryRows() {
-  const text = "the recovery begins: no more faults, and messages arrive at once";
-  return report.recovery === null ? [] : [{ time: report.recovery, events: new Map(), text, className: "phase" }];
-}
-
-/** @returns {Row[]} */
-function failureRows() {
-  if (report.verdict !== "invalid") return [];
-
-  const [why] = withoutEscapes(report.explanations[0] ?? report.headline).split("\n", 1);
-  // Its step may be a µs later, since both times were rounded.
-  const time = timeOfFailure() + 1;
-  return [{ time, events: new Map(), text: `✕ ${cut(why, MAX_FAILURE)}`, className: "failure" }];
+/**
+ * @param {Band} band
+ * @returns {Row}
+ */
+function bandRow({ time, until, text, kind }) {
+  const end = until === null ? "" : `, until ${clock(until)}`;
+  return { time, events: new Map(), text: cut(withoutEscapes(text), MAX_BAND) + end, className: kind };
 }
 
 /**

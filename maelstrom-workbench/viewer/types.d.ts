@@ -42,7 +42,6 @@ export interface Report {
   nodes: string[];
   concurrency: number;
   end: Time;
-  recovery: Time | null;
   evidence: number[];
   cycle: Cycle | null;
   linearization_failure: { suspects: { index: number; failed: boolean }[] } | null;
@@ -65,7 +64,7 @@ export interface Report {
   log_files: LogFile[];
   log_lead: Time;
   states: { texts: string[]; steps: [Time, number, number, number][] };
-  timers?: [number, string][];
+  table: { events: TableEvent[]; bands: Band[]; failure: Band | null };
   by_hand: Controls | null;
   left_out: string[];
   statuses: StatusChange[];
@@ -75,6 +74,28 @@ export interface Report {
   bytes: { total: number; "per-op": number | null; types: { type: string; messages: number; bytes: number }[] } | null;
   menu: Menu | null;
   file: { name: string; unit: string | null } | null;
+}
+
+/** Messages are given by their positions. */
+export interface TableEvent {
+  time: Time;
+  node: string;
+  step: number | null;
+  texts: [number | null, number | null];
+  message: number | null;
+  timer: string;
+  start: string | null;
+  replies: number[];
+  status: string | null;
+  lateness: string | null;
+  isFailing: boolean;
+}
+
+export interface Band {
+  time: Time;
+  until: Time | null;
+  text: string;
+  kind: "fault" | "phase" | "failure";
 }
 
 export interface Labels {

@@ -1,7 +1,5 @@
 //! What a recording has to know of its faults: which still last, and which node one has just hit.
 
-use std::time::Duration;
-
 use super::TraceRecording;
 use crate::{
     base::history::nanos::nanos,
@@ -24,10 +22,8 @@ impl TraceRecording {
         }
     }
 
-    /// Returns the time from which a node has the status that it shows now.
-    ///
-    /// A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.
-    pub(super) fn time_of_status(&self, node: usize) -> Duration {
+    /// Whether the last step has killed or changed a node.
+    pub(super) fn has_just_restarted(&self, node: usize) -> bool {
         let (faults, name) = (&self.run.faults, &self.run.schedule.nodes[node]);
         let now = nanos(self.now().saturating_sub(self.run.history_start));
 
@@ -35,6 +31,6 @@ impl TraceRecording {
         let is_killed = steps.any(|(_, step)| matches!(step, Fault::Kill { nodes } if nodes.contains(&node)));
         let is_changed = faults.changes.last().is_some_and(|it| it.time == now && it.node == *name);
 
-        self.now() + Duration::from_nanos((is_killed || is_changed).into())
+        is_killed || is_changed
     }
 }

@@ -241,10 +241,14 @@ impl TraceRecording {
             self.run.timer_handlers.insert((time, node), shown.fired.handlers().to_vec());
         }
 
-        let time = self.time_of_status(node);
+        // A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.
+        let has_restarted = self.has_just_restarted(node);
+        self.run.restarts_in_steps.extend(has_restarted.then_some((time, node)));
+        let time = time + Duration::from_nanos(has_restarted.into());
+
         if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
             let node = self.run.schedule.nodes[node].as_str().into();
-            self.run.statuses.push(StatusChange { time, node, status: status.to_owned() });
+            self.run.statuses.push(StatusChange { time, node, status: status.to_owned(), cause });
         }
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::{ReportData, data::description};
+use super::{FaultWindow, ReportData, data::description};
 use crate::{
     base::history::OperationError,
     harness::{
@@ -57,6 +57,11 @@ impl Labels {
 
         labels.keep_only_for(data);
         labels
+    }
+
+    /// Whether it is the loss or the delay of one message.
+    pub(super) fn shows_at_its_message(&self, fault: &FaultWindow) -> bool {
+        self.faults.get(&fault.what).is_some_and(|label| matches!(label.kind, Shape::Message))
     }
 
     /// Removes the labels of faults and operations that the data have left out.

@@ -77,8 +77,11 @@ impl Messages {
     /// Returns the message that a [`Propagation`](super::Propagation) refers to, if it is in the sample.
     #[doc(hidden)]
     pub fn row_with_id(&self, id: i64) -> Option<MessageRow<'_>> {
-        let row = self.id.binary_search(&decode(id)?).ok()?;
-        Some(MessageRow { columns: self, row })
+        Some(MessageRow { columns: self, row: self.position_of(id)? })
+    }
+
+    pub(super) fn position_of(&self, id: i64) -> Option<usize> {
+        self.id.binary_search(&decode(id)?).ok()
     }
 }
 

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `data`, `evidence`, `figures` | what a report has, the operations that it centres on, and its figures for `results.json` |
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
+//! | `table` | the events of the table of changes |
 //! | `long_states` | what stays of states that are too long for a page |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
 //! | `headline`, `story`, `clues` | the failure in one line, and the steps that led to it |
@@ -35,6 +36,7 @@ mod sample;
 mod scripts;
 mod steps;
 mod story;
+mod table;
 mod text;
 mod untagged_requests;
 

@@ -14,7 +14,8 @@ use super::{
     labels::Labels,
     menu::Menu,
     recorded_faults, scripts,
-    steps::{self, ShownStatus},
+    steps::{self, ShownStatus, StepDetails},
+    table::Table,
 };
 use crate::{
     base::history::{History, Process},
@@ -47,8 +48,10 @@ pub struct ReportPage {
     #[serde(flatten)]
     data: ReportData,
     statuses: Vec<ShownStatus>,
-    /// The handlers of the steps that handled no message, by their positions among the states.
-    timers: Vec<(usize, String)>,
+    #[serde(skip)]
+    step_details: StepDetails,
+    /// Empty until it is known which messages fit.
+    table: Table,
     legal_order: Option<LegalOrder>,
     labels: Labels,
     /// By process, for those that have one.
@@ -106,7 +109,7 @@ impl ReportPage {
     pub fn of(run: &Run, data: ReportData) -> Self {
         Self {
             statuses: steps::statuses(run),
-            timers: steps::timers(run, &data.states),
+            step_details: StepDetails::of(run),
             legal_order: Focus::of(run).evidence.legal_order,
             labels: Labels::of(run, &data),
             client_names: names_of_lanes(run),
@@ -125,7 +128,8 @@ impl ReportPage {
         Self {
             data,
             statuses: Vec::new(),
-            timers: Vec::new(),
+            step_details: StepDetails::default(),
+            table: Table::default(),
             legal_order: None,
             labels: Labels::default(),
             client_names: BTreeMap::new(),
@@ -166,6 +170,8 @@ impl ReportPage {
     pub fn html(mut self) -> String {
         loop {
             self.data.left_out = self.data.omissions();
+            self.table = Table::of(&self.data, &self.step_details, &self.statuses, &self.labels);
+
             let page = self.data.html(&self.packed());
             if page.len() <= MAX_PAGE_SIZE || self.data.messages.is_empty() && self.data.operations.is_empty()
             {

@@ -6,12 +6,13 @@
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     ops::Range,
+    time::Duration,
 };
 
 use maelstrom::engine::LogLine;
 use serde::{Deserialize, Serialize};
 
-use super::{history_time, long_states, micros, text, window};
+use super::{history_time, long_states, micros, table::number_of, text, window};
 use crate::{
     base::journal::Cause,
     harness::{
@@ -53,9 +54,19 @@ pub struct States {
 /// The status that a node has from a time on, in µs by the history's clock.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct ShownStatus {
-    time: i64,
-    node: String,
-    status: String,
+    pub(super) time: i64,
+    pub(super) node: String,
+    pub(super) status: String,
+    #[serde(skip)]
+    pub(super) cause: Cause,
+}
+
+/// What [`States`] lack of steps, by their times and the indices of their nodes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct StepDetails {
+    /// The handlers of those that handled no message.
+    pub(super) timers: HashMap<(i64, usize), String>,
+    pub(super) restarts: HashSet<(i64, usize)>,
 }
 
 pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
@@ -63,22 +74,21 @@ pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
         time: history_time(change.time, run.history_start),
         node: change.node.to_string(),
         status: text::cut(&change.status, MAX_STATUS),
+        cause: change.cause,
     };
     run.statuses.iter().map(shown).collect()
 }
 
-/// Returns the handlers of the steps that handled no message, by their positions in [`States::steps`].
-pub(super) fn timers(run: &Run, states: &States) -> Vec<(usize, String)> {
-    let handlers = run.timer_handlers.iter();
-    let handlers: HashMap<_, _> = handlers
-        .map(|((time, node), names)| ((history_time(*time, run.history_start), *node), names))
-        .collect();
+impl StepDetails {
+    pub(super) fn of(run: &Run) -> Self {
+        let step = |&(time, node): &(Duration, usize)| (history_time(time, run.history_start), node);
+        let names = |handlers: &[String]| text::cut(&format::list(handlers, "and"), MAX_STATUS);
 
-    let named = states.steps.iter().enumerate().filter_map(|(position, &(time, node, message, _))| {
-        let names = handlers.get(&(time, node)).filter(|_| message < 0)?;
-        Some((position, text::cut(&format::list(names, "and"), MAX_STATUS)))
-    });
-    named.collect()
+        Self {
+            timers: run.timer_handlers.iter().map(|(at, handlers)| (step(at), names(handlers))).collect(),
+            restarts: run.restarts_in_steps.iter().map(step).collect(),
+        }
+    }
 }
 
 fn time_of(run: &Run, line: &LogLine) -> i64 {
@@ -142,11 +152,7 @@ impl States {
         let (texts, positions) = long_states::distinct(texts[shown.clone()].iter().map(String::as_str));
 
         let step = |(state, text): (&NodeState, usize)| {
-            let message = match state.cause {
-                Cause::Message(id) => i64::try_from(id).unwrap_or(i64::MAX),
-                _ => -1,
-            };
-            (history_time(state.time, run.history_start), state.node, message, text)
+            (history_time(state.time, run.history_start), state.node, number_of(state.cause), text)
         };
         Self {
             texts: texts.into_iter().map(str::to_owned).collect(),

@@ -5,7 +5,10 @@ use std::time::Duration;
 use maelstrom::driver_api::StatusWatch;
 
 use super::recent::Recent;
-use crate::harness::{node::SimulatedNode, record::StatusChange};
+use crate::{
+    base::journal::Cause,
+    harness::{node::SimulatedNode, record::StatusChange},
+};
 
 /// The last changes, and what it takes to notice the next.
 pub(super) struct Statuses {
@@ -23,10 +26,16 @@ impl Statuses {
         }
     }
 
-    pub(super) fn after_step(&mut self, now: Duration, node: usize, stepped: &dyn SimulatedNode) {
+    pub(super) fn after_step(
+        &mut self,
+        now: Duration,
+        node: usize,
+        cause: Cause,
+        stepped: &dyn SimulatedNode,
+    ) {
         if let Some(status) = self.watches[node].change(|| stepped.status()) {
             let node = self.names[node].as_str().into();
-            self.changes.push(StatusChange { time: now, node, status: status.to_owned() });
+            self.changes.push(StatusChange { time: now, node, status: status.to_owned(), cause });
         }
     }
 

@@ -106,7 +106,9 @@ fn steps_without_a_message_have_the_names_of_their_timers() {
 
     for report in [timed, traced] {
         let (_, _, steps) = span_of_states(&report);
-        assert_eq!(report["timers"], json!([[steps - 1, "the timer `tick`"]]));
+        let last = report["table"]["events"].as_array().unwrap().last().unwrap();
+
+        assert_eq!([&last["step"], &last["timer"]], [&json!(steps - 1), &json!("the timer `tick`")]);
     }
 }
 

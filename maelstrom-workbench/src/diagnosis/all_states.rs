@@ -30,9 +30,7 @@ impl FirstRun<'_> {
             Some(run.steps.saturating_sub(affordable_steps(&run.states)) + 1..);
 
         match self.rerun(config) {
-            Ok(Run { states, timer_handlers, .. }) if covers(&states, &run.states) => {
-                Ok(Run { states, timer_handlers, ..run })
-            }
+            Ok(Run { states, .. }) if covers(&states, &run.states) => Ok(Run { states, ..run }),
             // The end of a very long run says less than the time around its failure.
             Ok(_) | Err(RerunError::NotMade(_)) => Ok(run),
             Err(differs) => Err(differs),

@@ -270,7 +270,7 @@ impl FirstRun<'_> {
         let mut run = self.run.clone();
         run.take_texts_of_properties(&rerun);
 
-        let Run { journal, logs, statuses, states, timer_handlers, .. } = rerun;
-        Run { journal, logs, statuses, states, timer_handlers, ..run }
+        let Run { journal, logs, statuses, states, .. } = rerun;
+        Run { journal, logs, statuses, states, ..run }
     }
 }

@@ -236,16 +236,19 @@ impl TraceRecording {
 
     fn add_state(&mut self, node: usize, cause: Cause, shown: Shown) {
         let time = self.run.duration;
-        self.run.states.extend(shown.state.map(|text| NodeState { time, node, cause, text }));
-        if !shown.fired.handlers().is_empty() {
-            self.run.timer_handlers.insert((time, node), shown.fired.handlers().to_vec());
-        }
+        let has_restarted = self.has_just_restarted(node);
+        let handlers = shown.fired.handlers().to_vec();
+        self.run.states.extend(shown.state.map(|text| NodeState {
+            time,
+            node,
+            cause,
+            text,
+            handlers,
+            has_restarted,
+        }));
 
         // A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.
-        let has_restarted = self.has_just_restarted(node);
-        self.run.restarts_in_steps.extend(has_restarted.then_some((time, node)));
         let time = time + Duration::from_nanos(has_restarted.into());
-
         if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
             let node = self.run.schedule.nodes[node].as_str().into();
             self.run.statuses.push(StatusChange { time, node, status: status.to_owned(), cause });

@@ -49,7 +49,7 @@ pub struct ReportPage {
     data: ReportData,
     statuses: Vec<ShownStatus>,
     #[serde(skip)]
-    step_details: StepDetails,
+    step_details: Vec<StepDetails>,
     /// Empty until it is known which messages fit.
     table: Table,
     legal_order: Option<LegalOrder>,
@@ -109,7 +109,7 @@ impl ReportPage {
     pub fn of(run: &Run, data: ReportData) -> Self {
         Self {
             statuses: steps::statuses(run),
-            step_details: StepDetails::of(run),
+            step_details: steps::details(run, &data.states),
             legal_order: Focus::of(run).evidence.legal_order,
             labels: Labels::of(run, &data),
             client_names: names_of_lanes(run),
@@ -128,7 +128,7 @@ impl ReportPage {
         Self {
             data,
             statuses: Vec::new(),
-            step_details: StepDetails::default(),
+            step_details: Vec::new(),
             table: Table::default(),
             legal_order: None,
             labels: Labels::default(),

@@ -4,9 +4,8 @@
 //! and no schema. In return, a handwritten `Debug` in another format appears as a single column of text.
 
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{BTreeMap, HashSet},
     ops::Range,
-    time::Duration,
 };
 
 use maelstrom::engine::LogLine;
@@ -61,12 +60,12 @@ pub(super) struct ShownStatus {
     pub(super) cause: Cause,
 }
 
-/// What [`States`] lack of steps, by their times and the indices of their nodes.
-#[derive(Clone, Debug, Default)]
+/// What [`States`] lack of a step.
+#[derive(Clone, Debug)]
 pub(super) struct StepDetails {
-    /// The handlers of those that handled no message.
-    pub(super) timers: HashMap<(i64, usize), String>,
-    pub(super) restarts: HashSet<(i64, usize)>,
+    /// Its handlers, if it handled no message and they are known.
+    pub(super) timers: Option<String>,
+    pub(super) has_restarted: bool,
 }
 
 pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
@@ -79,16 +78,17 @@ pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
     run.statuses.iter().map(shown).collect()
 }
 
-impl StepDetails {
-    pub(super) fn of(run: &Run) -> Self {
-        let step = |&(time, node): &(Duration, usize)| (history_time(time, run.history_start), node);
-        let names = |handlers: &[String]| text::cut(&format::list(handlers, "and"), MAX_STATUS);
+/// Returns the details of the steps that are shown, in their order.
+pub(super) fn details(run: &Run, shown: &States) -> Vec<StepDetails> {
+    let Some((last, ..)) = shown.steps.last() else { return Vec::new() };
+    let end = run.states.partition_point(|state| history_time(state.time, run.history_start) <= *last);
 
-        Self {
-            timers: run.timer_handlers.iter().map(|(at, handlers)| (step(at), names(handlers))).collect(),
-            restarts: run.restarts_in_steps.iter().map(step).collect(),
-        }
-    }
+    let details = |state: &NodeState| StepDetails {
+        timers: (!state.handlers.is_empty())
+            .then(|| text::cut(&format::list(&state.handlers, "and"), MAX_STATUS)),
+        has_restarted: state.has_restarted,
+    };
+    run.states[end.saturating_sub(shown.steps.len())..end].iter().map(details).collect()
 }
 
 fn time_of(run: &Run, line: &LogLine) -> i64 {
@@ -126,8 +126,10 @@ fn shown_states(run: &Run, texts: &[String]) -> Range<usize> {
         return last;
     }
 
-    let end = *run.failure_window().end();
-    match run.states.partition_point(|state| state.time <= end) {
+    // It ends with a whole µs, by which `details` finds it again.
+    let end = run.failure_window().end().saturating_sub(run.history_start).as_micros();
+    match run.states.partition_point(|state| state.time.saturating_sub(run.history_start).as_micros() <= end)
+    {
         0 => last,
         until_failure => last_that_fit(&texts[..until_failure]),
     }

@@ -2,7 +2,7 @@
 //!
 //! The page compares the states of a step. It also chooses which events are shown, since that depends on what the reader has hidden.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom_check::__private::CompactSort;
 use serde::Serialize;
@@ -54,6 +54,9 @@ struct NodeEvent {
     /// The age of its message, if that is late.
     lateness: Option<String>,
     is_failing: bool,
+    /// Whether no handler is known to have run in it.
+    #[serde(skip)]
+    is_idle: bool,
 }
 
 /// A row across all columns.
@@ -86,7 +89,7 @@ struct Events<'d> {
 impl Table {
     pub(super) fn of(
         data: &ReportData,
-        details: &StepDetails,
+        details: &[StepDetails],
         statuses: &[ShownStatus],
         labels: &Labels,
     ) -> Self {
@@ -109,7 +112,7 @@ impl Table {
 }
 
 impl<'d> Events<'d> {
-    fn of_steps(data: &'d ReportData, details: &StepDetails) -> Self {
+    fn of_steps(data: &'d ReportData, details: &[StepDetails]) -> Self {
         let messages: Vec<_> = data.messages.rows().collect();
         let (mut list, mut by_cause) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         let mut last_texts = BTreeMap::new();
@@ -120,9 +123,10 @@ impl<'d> Events<'d> {
 
             let message = data.messages.position_of(id);
             let is_init = message.is_some_and(|at| messages[at].kind() == "init" && messages[at].sent() > 0);
-            let is_start = is_init || details.restarts.contains(&(time, node));
+            let is_start = is_init || details.get(step).is_some_and(|it| it.has_restarted);
 
-            let timer = match details.timers.get(&(time, node)) {
+            let timers = details.get(step).and_then(|it| it.timers.as_deref());
+            let timer = match timers {
                 _ if message.is_some() => "",
                 _ if id != NO_MESSAGE => "a message",
                 Some(names) => names,
@@ -139,6 +143,7 @@ impl<'d> Events<'d> {
                 message: message.filter(|_| !is_init),
                 timer: timer.to_owned(),
                 start: is_start.then_some(if before.is_some() { "restart" } else { "start" }),
+                is_idle: id == NO_MESSAGE && timers.is_none(),
                 ..NodeEvent::default()
             });
         }
@@ -147,21 +152,22 @@ impl<'d> Events<'d> {
 
     /// Returns the last step until a time that a node has made for a message, or for none.
     ///
-    /// A node that resumes may handle a message and its copy at one time. The first that `is_free` is then meant.
-    fn step(
+    /// A node may make several at one time: for a message and its copy when it resumes, or in a jump of time. The first with the
+    /// lowest `rank` is then meant.
+    fn step<R: Ord>(
         &mut self,
         cause: (&'d str, i64),
         until: i64,
-        is_free: fn(&NodeEvent) -> bool,
+        rank: fn(&NodeEvent) -> R,
     ) -> Option<&mut NodeEvent> {
         let steps = self.by_cause.get(&cause)?;
         let earlier = &steps[..steps.partition_point(|at| self.list[*at].time <= until)];
 
-        let last = *earlier.last()?;
-        let of_that_time = earlier.iter().rev().take_while(|at| self.list[**at].time == self.list[last].time);
-        let free = of_that_time.filter(|at| is_free(&self.list[**at])).min();
+        let time = self.list[*earlier.last()?].time;
+        let of_that_time = earlier.iter().rev().take_while(|at| self.list[**at].time == time);
+        let meant = *of_that_time.min_by_key(|at| (rank(&self.list[**at]), **at))?;
 
-        Some(&mut self.list[free.copied().unwrap_or(last)])
+        Some(&mut self.list[meant])
     }
 
     fn add_replies(&mut self) {
@@ -175,7 +181,8 @@ impl<'d> Events<'d> {
 
             // A reply that waits for a sync leaves after its step.
             let cause = number_of(reply.cause().unwrap_or(Cause::Timer));
-            if let Some(step) = self.step((reply.src(), cause), reply.sent(), |step| step.replies.is_empty())
+            if let Some(step) =
+                self.step((reply.src(), cause), reply.sent(), |step| (step.is_idle, step.replies.len()))
                 && (cause != NO_MESSAGE || step.time == reply.sent())
             {
                 step.replies.push(position);
@@ -184,14 +191,14 @@ impl<'d> Events<'d> {
     }
 
     fn add_statuses(&mut self, statuses: &'d [ShownStatus]) {
-        let mut known = BTreeMap::new();
+        let mut known = BTreeSet::new();
 
         for ShownStatus { time, node, status, cause } in statuses {
-            let is_free = |step: &NodeEvent| step.status.is_none() && step.has_change();
+            let rank = |step: &NodeEvent| (step.status.is_some(), !step.has_change());
 
             // How a node begins is no change. In a trace, the status after a restart is a nanosecond behind its step.
-            if known.insert(node, status).is_some()
-                && let Some(step) = self.step((node, number_of(*cause)), *time, is_free)
+            if !known.insert(node)
+                && let Some(step) = self.step((node, number_of(*cause)), *time, rank)
                 && time - step.time <= 1
             {
                 step.status = Some(status.clone());

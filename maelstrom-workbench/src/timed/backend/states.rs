@@ -1,6 +1,6 @@
 //! The states of nodes after their steps, in a run that records them.
 
-use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
+use std::{ops::RangeInclusive, time::Duration};
 
 use super::{
     HandlerNames,
@@ -20,8 +20,6 @@ const MAX_STATES: usize = 5_000;
 
 pub(super) struct States {
     recent: Recent<NodeState>,
-    max_count: usize,
-    timer_handlers: BTreeMap<(Duration, usize), Vec<String>>,
     budget: Budget,
 }
 
@@ -41,12 +39,7 @@ impl States {
     pub(super) fn new(experiment: &Experiment) -> Self {
         let max_count = if experiment.steps_with_states.is_some() { usize::MAX } else { MAX_STATES };
 
-        Self {
-            recent: Recent::new(max_count, |state| &mut state.text),
-            max_count,
-            timer_handlers: BTreeMap::new(),
-            budget: Budget::default(),
-        }
+        Self { recent: Recent::new(max_count, |state| &mut state.text), budget: Budget::default() }
     }
 
     /// Returns whether a step is to format its state. `times` are those in which the run records states.
@@ -62,17 +55,13 @@ impl States {
     }
 
     /// Adds the state after a step in which these handlers ran.
-    pub(super) fn push(&mut self, state: NodeState, handlers: &HandlerNames) {
+    pub(super) fn push(&mut self, mut state: NodeState, handlers: &HandlerNames) {
         let handlers = if state.cause == Cause::Timer { handlers.to_vec() } else { Vec::new() };
 
         for handler in without_tasks_of_events(&handlers) {
-            let known = self.timer_handlers.entry((state.time, state.node)).or_default();
-            if !known.contains(&handler) {
-                known.push(handler);
+            if !state.handlers.contains(&handler) {
+                state.handlers.push(handler);
             }
-        }
-        if self.timer_handlers.len() > self.max_count {
-            self.timer_handlers.pop_first();
         }
 
         self.budget.bytes += state.text.len();
@@ -82,7 +71,6 @@ impl States {
 
     pub(super) fn add_to(self, run: &mut Run) {
         run.states = self.recent.into_vec();
-        run.timer_handlers = self.timer_handlers;
     }
 }
 

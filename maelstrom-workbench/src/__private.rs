@@ -39,7 +39,9 @@ pub use crate::{
         with_only_free_clocks,
     },
     report::{html, results},
-    simulation::{every_order::every_order_within_delay, single_strategy::SingleStrategy},
+    simulation::{
+        diagnosis::run_with_details, every_order::every_order_within_delay, single_strategy::SingleStrategy,
+    },
     timed::{
         config::{Experiment, SavedRules, Variation, clients},
         search::{Found, RUNS_PER_ROUND, Search, check_strategy, find},

@@ -10,6 +10,7 @@ mod changes;
 mod controls;
 mod copies;
 mod expected;
+mod generated;
 mod hostile;
 mod listing;
 mod logs;
@@ -41,6 +42,9 @@ fn main() {
     }
     // The longest ones come first, since several run at the same time.
     let tests = tests![
+        generated::whole_runs_are_told_truly,
+        generated::shrunk_runs_are_told_truly,
+        generated::traces_are_told_truly,
         views::a_live_run_keeps_its_view_when_it_reloads,
         story::simulated_failures_open_with_all_steps_in_view,
         story::failures_of_programs_and_histories_open_with_all_steps_in_view,

@@ -1,0 +1,178 @@
+//! Failing runs of one small node, under every kind of fault and from both schedulers.
+
+use std::time::Duration;
+
+use maelstrom::{Context, Durable, Handle, Result};
+use maelstrom_workbench::{
+    __private::{Telling, run_with_details},
+    Bounds, Run, Simulation,
+    nemesis::Nemesis,
+    workload::UniqueIds,
+};
+
+/// Each node counts the ids of all. Its state has only numbers, and its status follows from that state.
+///
+/// The parameter is its version.
+#[derive(Debug, Default, Hash)]
+struct Tally<const VERSION: u8> {
+    /// Its replies wait for the sync of this field.
+    stored: Durable<u64>,
+    count: u64,
+    /// The last number from `n0`, and how often that was too high or too low.
+    last: u64,
+    gaps: u64,
+    stale: u64,
+    ticks: u64,
+}
+
+#[maelstrom::node(not_atomic, durable(stored))]
+impl<const VERSION: u8> Tally<VERSION> {
+    #[rpc(reply(id))]
+    fn generate(&mut self, ctx: &Context<Self>) -> String {
+        *self.stored += 1;
+        self.count += 1;
+        ctx.peers(ctx.others()).share(*self.stored);
+
+        format!("{}-{}", ctx.id(), self.count)
+    }
+
+    #[message]
+    fn share(&mut self, ctx: &Context<Self>, number: u64) {
+        self.count += 1;
+
+        if ctx.sender() == "n0" {
+            self.gaps += u64::from(number > self.last + 1);
+            self.stale += u64::from(number <= self.last);
+            self.last = number;
+        }
+    }
+
+    /// Its reply is sent in a later step.
+    #[rpc(reply(count))]
+    async fn ask(_: &Handle<Self>, ctx: &Context<Self>) -> Result<u64> {
+        ctx.peer("n0").read().await
+    }
+
+    #[rpc(reply(count))]
+    fn read(&self) -> u64 {
+        self.count
+    }
+
+    #[every(400ms)]
+    fn tick(&mut self) {
+        self.ticks += 1;
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        status_at(self.count)
+    }
+}
+
+pub(super) fn status_at(count: u64) -> String {
+    format!("level {}", count.div_ceil(4))
+}
+
+pub(super) struct Failure {
+    pub(super) name: String,
+    pub(super) run: Run,
+    /// How the terminal tells it, unless it is a trace.
+    pub(super) telling: Option<Telling>,
+}
+
+fn cluster() -> Simulation<Tally<0>> {
+    Simulation::<Tally<0>>::without_model()
+        .nodes(3)
+        .load(|node, random| if random.below(4) == 0 { node.ask().into() } else { node.generate().into() })
+}
+
+fn timed(test: Simulation<Tally<0>>) -> Simulation<Tally<0>> {
+    test.rate(10.0).latency(Duration::from_millis(10)).time_limit(Duration::from_secs(4))
+}
+
+/// Runs that fail after a while, whatever their faults have done until then.
+pub(super) fn whole_runs(seed: u64) -> impl Iterator<Item = Failure> {
+    let plain = cluster;
+    let versions = || cluster().upgrade::<Tally<0>, Tally<1>>();
+    let cases = [
+        (plain(), vec![Nemesis::partitions(), Nemesis::wrong_clocks()]),
+        (plain(), vec![Nemesis::one_way_partitions(), Nemesis::slow_links()]),
+        (plain(), vec![Nemesis::holds(), Nemesis::time_jumps()]),
+        (plain(), vec![Nemesis::kills(), Nemesis::reordering()]),
+        (plain(), vec![Nemesis::pauses(), Nemesis::duplication()]),
+        (plain(), vec![Nemesis::disk_losses(), Nemesis::loss()]),
+        (versions(), vec![Nemesis::upgrades(), Nemesis::downgrades()]),
+        (plain().spare_nodes("n", 1), vec![Nemesis::joins(), Nemesis::leaves()]),
+    ];
+
+    cases.into_iter().map(move |(test, faults)| {
+        let name = format!("seed {seed} with {:?}", faults.iter().map(Nemesis::kind).collect::<Vec<_>>());
+        let test = timed(test)
+            .nemeses(faults.into_iter().map(|fault| fault.interval(Duration::from_millis(500))))
+            .always_in_cluster("it is early", |cluster| cluster.time() < Duration::from_secs(3));
+
+        Failure { name, run: run_with_details(&test, seed).unwrap(), telling: Some(Telling::Excerpt) }
+    })
+}
+
+/// Runs that fail by their faults. Shrinking has turned those of links into faults of single messages.
+pub(super) fn shrunk_runs(seed: u64) -> impl Iterator<Item = Failure> {
+    let gapless = || timed(cluster()).always("no gaps", |nodes| nodes.iter().all(|node| node.gaps == 0));
+    let fresh = || timed(cluster()).always("nothing stale", |nodes| nodes.iter().all(|node| node.stale == 0));
+    let in_step = timed(cluster()).latency(Duration::ZERO).ordered_links();
+    let in_step = in_step.always("in step", |nodes| nodes[1].last + 4 > *nodes[0].stored);
+    let cases = [
+        (gapless(), Nemesis::loss()),
+        (gapless(), Nemesis::reordering()),
+        (fresh(), Nemesis::duplication()),
+        (fresh(), Nemesis::reordering()),
+        (gapless(), Nemesis::partitions()),
+        (in_step, Nemesis::holds()),
+        (timed(Simulation::new(UniqueIds).nodes(3)), Nemesis::kills()),
+    ];
+
+    cases.into_iter().map(move |(test, fault)| {
+        let name = format!("seed {seed} with {:?}, shrunk", fault.kind());
+        let test = test.survives([fault]).journal();
+        let first = 1_000 * seed;
+
+        let shrunk = test.seeds(first..first + 1).find(200).shrink().unwrap();
+        Failure { name, run: shrunk.run, telling: Some(Telling::Shrunk) }
+    })
+}
+
+/// Counterexamples that each need their fault.
+pub(super) fn traces() -> impl Iterator<Item = Failure> {
+    let agreeing = || {
+        cluster().recovery_time(Duration::from_secs(1)).eventually_in_cluster(
+            "the first three agree",
+            |cluster| {
+                let counts: Vec<_> = cluster.states::<Tally<0>>().map(|(_, node)| node.count).collect();
+                counts.len() == 3 && counts.iter().all(|count| *count == counts[0])
+            },
+        )
+    };
+    let upgraded = || agreeing().upgrade::<Tally<0>, Tally<1>>();
+    let bounds = Bounds::default().operations(2).timers(0);
+    let cases = [
+        ("a loss", agreeing(), bounds.losses(1)),
+        ("a copy", agreeing(), bounds.duplicates(1)),
+        ("a kill", agreeing(), bounds.kills(1)),
+        ("a lost disk", agreeing(), bounds.disk_losses(1)),
+        ("an upgrade", upgraded(), bounds.upgrades(1)),
+        ("a join", agreeing().spare_nodes("n", 1), bounds.joins(1)),
+        ("a leave", agreeing(), bounds.leaves(1)),
+        ("an id twice", Simulation::new(UniqueIds).nodes(2), bounds.kills(1)),
+        (
+            "timers",
+            cluster().always("young", |nodes| nodes.iter().all(|node| node.ticks * node.count < 4)),
+            bounds.timers(2),
+        ),
+    ];
+
+    cases.into_iter().map(|(name, test, bounds)| Failure {
+        name: format!("a trace with {name}"),
+        run: test.every_order(bounds).failure.unwrap().run,
+        telling: None,
+    })
+}

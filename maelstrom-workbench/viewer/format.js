@@ -43,7 +43,7 @@ export function clock(us) {
  * Formats a point in time for an axis, without zeros at the end: `400 ms`, `2.5 s`.
  * @param {number} us
  */
-export const roundClock = (us) => clock(us).replace(/\d+\.\d+/, (number) => String(Number(number)));
+export const roundClock = (us) => clock(us).replace(/-?\d+\.\d+/, (number) => String(Number(number)));
 
 /**
  * Formats a length of time: `91 µs`, `2.4 ms`, `10.1 s`.

@@ -126,7 +126,8 @@ impl Check<'_> {
 
         let tells = |line: &String, reply: &String| {
             let told = line.trim_start_matches("↩ ");
-            is_told(told.strip_prefix("client: ").unwrap_or(told), reply)
+            let receiver = told.split_once(' ').filter(|(first, _)| first.ends_with(':'));
+            is_told(receiver.map_or(told, |(_, rest)| rest), reply)
         };
         assert!(
             lines.iter().all(|line| replies.iter().any(|reply| tells(line, reply))),

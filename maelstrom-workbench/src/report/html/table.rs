@@ -174,8 +174,15 @@ impl<'d> Events<'d> {
         // States may have been recorded for only a part of the run.
         let end = self.list.last().map_or(0, |last| last.time);
 
+        // Only the first reply to a request is known to answer it. A copy of the request gets another of that type.
+        let mut answered = BTreeSet::new();
+
         for (position, reply) in self.data.messages.rows().enumerate() {
-            if reply.answers().is_none() || reply.sent() > end {
+            answered.extend(reply.answers().map(|request| (request, reply.kind())));
+            let is_second =
+                matches!(reply.cause(), Some(Cause::Message(id)) if answered.contains(&(id, reply.kind())));
+
+            if reply.answers().is_none() && !is_second || reply.sent() > end {
                 continue;
             }
 

@@ -61,6 +61,11 @@ pub(super) fn check(record: &Record<'_>, screen: &Screen<'_>) -> Seen {
             ("fault" | "phase" | "failure", _) => check.band(cell),
             ("", "still in flight") => check.in_flight(cell),
             ("", "at the end") => check.last_state(cell),
+            // The last message may have reached a node that is paused.
+            ("", title) if title.starts_with("at ") => {
+                assert!(rounded(&title[3..]).contains(&record.steps.last().unwrap().time), "{cell:?}");
+                check.last_state(cell);
+            }
             _ => panic!("unknown: {cell:?}"),
         }
     }

@@ -24,7 +24,7 @@ pub(crate) fn whole_runs_are_told_truly(driver: &Driver) {
     let sorts = "fold, reply, status, late, restart, start, stopped, left out, \
         operation line, status line, message line, fault line, partition, received nothing, held, killed, paused, clock, \
         passed, dropped, duplicated, reordered, delayed, upgraded, downgraded, disk, join, left";
-    check(driver, (0..2).flat_map(failures::whole_runs), sorts);
+    check(driver, [0, 1, 4].into_iter().flat_map(failures::whole_runs), sorts);
 }
 
 pub(crate) fn shrunk_runs_are_told_truly(driver: &Driver) {

@@ -21,7 +21,7 @@ pub(super) fn check(record: &Record<'_>, story: &[StoryStep], telling: Option<Te
     }
     match record.run.problems.first() {
         Some(problem) => {
-            assert_eq!((failure.time, &failure.text), (record.time(problem.time), &problem.text))
+            assert_eq!((failure.time, &failure.text), (record.time(problem.time), &problem.text));
         }
         None => assert_eq!(check_operation(record, &(0..=failure.time), &failure.text), Some(failure.time)),
     }

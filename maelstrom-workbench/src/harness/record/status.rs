@@ -6,7 +6,7 @@ use maelstrom::{NodeId, engine::LogLine};
 use maelstrom_check::__private::CompactSort;
 
 use super::Run;
-use crate::{base::journal::Cause, harness::node::SIMULATED_EPOCH};
+use crate::harness::node::SIMULATED_EPOCH;
 
 /// The status that a node has from a time on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,8 +15,6 @@ pub(crate) struct StatusChange {
     pub(crate) time: Duration,
     pub(crate) node: NodeId,
     pub(crate) status: String,
-    /// That of the step which has changed it. A node can make several steps at one time.
-    pub(crate) cause: Cause,
 }
 
 impl StatusChange {

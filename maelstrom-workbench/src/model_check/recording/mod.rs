@@ -238,20 +238,23 @@ impl TraceRecording {
         let time = self.run.duration;
         let has_restarted = self.has_just_restarted(node);
         let handlers = shown.fired.handlers().to_vec();
+        let status = self.statuses.entry(node).or_default().change(|| shown.status).map(str::to_owned);
+
         self.run.states.extend(shown.state.map(|text| NodeState {
             time,
             node,
             cause,
             text,
             handlers,
+            status: status.clone(),
             has_restarted,
         }));
 
         // A kill and its restart are one step. The new status comes right after it, or it would pass for the one that the kill has hit.
         let time = time + Duration::from_nanos(has_restarted.into());
-        if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
+        if let Some(status) = status {
             let node = self.run.schedule.nodes[node].as_str().into();
-            self.run.statuses.push(StatusChange { time, node, status: status.to_owned(), cause });
+            self.run.statuses.push(StatusChange { time, node, status });
         }
     }
 

@@ -170,7 +170,7 @@ impl ReportPage {
     pub fn html(mut self) -> String {
         loop {
             self.data.left_out = self.data.omissions();
-            self.table = Table::of(&self.data, &self.step_details, &self.statuses, &self.labels);
+            self.table = Table::of(&self.data, &self.step_details, &self.labels);
 
             let page = self.data.html(&self.packed());
             if page.len() <= MAX_PAGE_SIZE || self.data.messages.is_empty() && self.data.operations.is_empty()

@@ -12,13 +12,10 @@ use maelstrom::engine::LogLine;
 use serde::{Deserialize, Serialize};
 
 use super::{history_time, long_states, micros, table::number_of, text, window};
-use crate::{
-    base::journal::Cause,
-    harness::{
-        checker::{Verdict, format},
-        node::SIMULATED_EPOCH,
-        record::{NodeState, Run, StatusChange},
-    },
+use crate::harness::{
+    checker::{Verdict, format},
+    node::SIMULATED_EPOCH,
+    record::{NodeState, Run, StatusChange},
 };
 
 /// The number of log lines, and the length of one, in bytes.
@@ -56,8 +53,6 @@ pub(super) struct ShownStatus {
     pub(super) time: i64,
     pub(super) node: String,
     pub(super) status: String,
-    #[serde(skip)]
-    pub(super) cause: Cause,
 }
 
 /// What [`States`] lack of a step.
@@ -65,6 +60,8 @@ pub(super) struct ShownStatus {
 pub(super) struct StepDetails {
     /// Its handlers, if it handled no message and they are known.
     pub(super) timers: Option<String>,
+    /// The node's status, if the step has changed it.
+    pub(super) status: Option<String>,
     pub(super) has_restarted: bool,
 }
 
@@ -73,7 +70,6 @@ pub(super) fn statuses(run: &Run) -> Vec<ShownStatus> {
         time: history_time(change.time, run.history_start),
         node: change.node.to_string(),
         status: text::cut(&change.status, MAX_STATUS),
-        cause: change.cause,
     };
     run.statuses.iter().map(shown).collect()
 }
@@ -86,6 +82,7 @@ pub(super) fn details(run: &Run, shown: &States) -> Vec<StepDetails> {
     let details = |state: &NodeState| StepDetails {
         timers: (!state.handlers.is_empty())
             .then(|| text::cut(&format::list(&state.handlers, "and"), MAX_STATUS)),
+        status: state.status.as_deref().map(|status| text::cut(status, MAX_STATUS)),
         has_restarted: state.has_restarted,
     };
     run.states[end.saturating_sub(shown.steps.len())..end].iter().map(details).collect()

@@ -7,11 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maelstrom_check::__private::CompactSort;
 use serde::Serialize;
 
-use super::{
-    Delivery, MessageRow, ReportData, StoryTarget,
-    labels::Labels,
-    steps::{ShownStatus, StepDetails},
-};
+use super::{Delivery, MessageRow, ReportData, StoryTarget, labels::Labels, steps::StepDetails};
 use crate::{
     base::journal::{Cause, is_client},
     harness::{checker::format, record::RECOVERY_BEGINS},
@@ -87,12 +83,7 @@ struct Events<'d> {
 }
 
 impl Table {
-    pub(super) fn of(
-        data: &ReportData,
-        details: &[StepDetails],
-        statuses: &[ShownStatus],
-        labels: &Labels,
-    ) -> Self {
+    pub(super) fn of(data: &ReportData, details: &[StepDetails], labels: &Labels) -> Self {
         // The step debugger lists its own steps.
         if data.states.steps.is_empty() || data.by_hand.is_some() {
             return Self::default();
@@ -100,7 +91,6 @@ impl Table {
 
         let mut events = Events::of_steps(data, details);
         events.add_replies();
-        events.add_statuses(statuses);
         events.add_lateness();
 
         let failure = failure(data);
@@ -143,6 +133,8 @@ impl<'d> Events<'d> {
                 message: message.filter(|_| !is_init),
                 timer: timer.to_owned(),
                 start: is_start.then_some(if before.is_some() { "restart" } else { "start" }),
+                // How a node begins is no change.
+                status: details.get(step).and_then(|it| it.status.clone()).filter(|_| before.is_some()),
                 is_idle: id == NO_MESSAGE && timers.is_none(),
                 ..NodeEvent::default()
             });
@@ -152,20 +144,16 @@ impl<'d> Events<'d> {
 
     /// Returns the last step until a time that a node has made for a message, or for none.
     ///
-    /// A node may make several at one time: for a message and its copy when it resumes, or in a jump of time. The first with the
-    /// lowest `rank` is then meant.
-    fn step<R: Ord>(
-        &mut self,
-        cause: (&'d str, i64),
-        until: i64,
-        rank: fn(&NodeEvent) -> R,
-    ) -> Option<&mut NodeEvent> {
+    /// A node may make several at one time: for a message and its copy when it resumes, or in a jump of time. The first that has
+    /// run a handler, and has the fewest replies, is then meant.
+    fn step(&mut self, cause: (&'d str, i64), until: i64) -> Option<&mut NodeEvent> {
         let steps = self.by_cause.get(&cause)?;
         let earlier = &steps[..steps.partition_point(|at| self.list[*at].time <= until)];
 
         let time = self.list[*earlier.last()?].time;
         let of_that_time = earlier.iter().rev().take_while(|at| self.list[**at].time == time);
-        let meant = *of_that_time.min_by_key(|at| (rank(&self.list[**at]), **at))?;
+        let meant =
+            *of_that_time.min_by_key(|at| (self.list[**at].is_idle, self.list[**at].replies.len(), **at))?;
 
         Some(&mut self.list[meant])
     }
@@ -188,27 +176,10 @@ impl<'d> Events<'d> {
 
             // A reply that waits for a sync leaves after its step.
             let cause = number_of(reply.cause().unwrap_or(Cause::Timer));
-            if let Some(step) =
-                self.step((reply.src(), cause), reply.sent(), |step| (step.is_idle, step.replies.len()))
+            if let Some(step) = self.step((reply.src(), cause), reply.sent())
                 && (cause != NO_MESSAGE || step.time == reply.sent())
             {
                 step.replies.push(position);
-            }
-        }
-    }
-
-    fn add_statuses(&mut self, statuses: &'d [ShownStatus]) {
-        let mut known = BTreeSet::new();
-
-        for ShownStatus { time, node, status, cause } in statuses {
-            let rank = |step: &NodeEvent| (step.status.is_some(), !step.has_change());
-
-            // How a node begins is no change. In a trace, the status after a restart is a nanosecond behind its step.
-            if !known.insert(node)
-                && let Some(step) = self.step((node, number_of(*cause)), *time, rank)
-                && time - step.time <= 1
-            {
-                step.status = Some(status.clone());
             }
         }
     }

@@ -5,10 +5,7 @@ use std::time::Duration;
 use maelstrom::driver_api::StatusWatch;
 
 use super::recent::Recent;
-use crate::{
-    base::journal::Cause,
-    harness::{node::SimulatedNode, record::StatusChange},
-};
+use crate::harness::{node::SimulatedNode, record::StatusChange};
 
 /// The last changes, and what it takes to notice the next.
 pub(super) struct Statuses {
@@ -26,17 +23,18 @@ impl Statuses {
         }
     }
 
+    /// Returns the node's status, if it is new.
     pub(super) fn after_step(
         &mut self,
         now: Duration,
         node: usize,
-        cause: Cause,
         stepped: &dyn SimulatedNode,
-    ) {
-        if let Some(status) = self.watches[node].change(|| stepped.status()) {
-            let node = self.names[node].as_str().into();
-            self.changes.push(StatusChange { time: now, node, status: status.to_owned(), cause });
-        }
+    ) -> Option<&str> {
+        let status = self.watches[node].change(|| stepped.status())?;
+        let node = self.names[node].as_str().into();
+
+        self.changes.push(StatusChange { time: now, node, status: status.to_owned() });
+        Some(status)
     }
 
     /// A node that restarts has a new status, even if it reads the same.

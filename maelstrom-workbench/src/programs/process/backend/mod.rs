@@ -264,7 +264,11 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             let is_busy = activity_of_nodes(&self.nodes).is_some_and(|activity| activity.wants_processor);
 
             // In a longer pause, the workbench itself has had no processor to send a request or to read a reply.
-            self.cluster.excuse_starts(if is_busy { time } else { time.saturating_sub(MAX_PAUSE) });
+            let excused = if is_busy { time } else { time.saturating_sub(MAX_PAUSE) };
+
+            // On a busy machine, the look can outlast the interval. No pipe is served meanwhile, so the next one counts from its end.
+            self.starts_excused_at = self.start.elapsed();
+            self.cluster.excuse_starts(excused + self.starts_excused_at.saturating_sub(now));
         }
     }
 

@@ -161,12 +161,11 @@ pub(super) fn allow_for_slow_polls(test: &mut Test) {
 }
 
 pub(super) fn with_patience(mut test: Test) -> Test {
-    allow_for_slow_polls(&mut test);
-
     if test.simulate {
         test.options.client_timeout = Some(PATIENCE_S.to_string());
         test.options.recovery_time = Some(PATIENCE_S.to_string());
     } else {
+        allow_for_slow_polls(&mut test);
         test.options.recovery_time = Some(REAL_TIME_PATIENCE_S.to_string());
     }
     test

@@ -400,7 +400,11 @@ fn deep_a_wrong_node_in_python_fails_a_further_run() {
     }
 
     assert_eq!(outcome.status, 1, "{}", verdict_first(&outcome));
-    assert!(last_line(&outcome).contains(", but fails in run "), "{}", verdict_first(&outcome));
+
+    let is_late = last_line(&outcome).contains(" · not within Maelstrom's timeouts: ");
+    let test = if is_late { "a test with longer timeouts" } else { "fly.io's test" };
+    let miss = format!("MISSED: passes {test}, but fails in run ");
+    assert!(last_line(&outcome).contains(&miss), "{}", verdict_first(&outcome));
     for part in [" was missing from the final read", "\nreport  ", "its seed may not fail again"] {
         assert!(outcome.stdout.contains(part), "{}", verdict_first(&outcome));
     }

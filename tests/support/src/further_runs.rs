@@ -10,14 +10,20 @@ pub fn assert_all_made_and_correct(outcome: &Outcome, starts: usize) {
     let Outcome { status, stdout, .. } = outcome;
     assert_eq!(*status, 0, "{stdout}");
 
-    let planned = number_after(stdout, " has passed. Next: ");
+    // On a busy machine the node may answer its `init` late, and the last line then has a part more.
+    let last_line = stdout.lines().last().unwrap();
+    let late = last_line
+        .split_inclusive(" · ")
+        .find(|part| part.starts_with("not within Maelstrom's timeouts: n0 sent `init_ok`"));
+    let test = if late.is_some() { "a test with longer timeouts" } else { "fly.io's test" };
+
+    let planned = number_after(stdout, &format!("\n{test} has passed. Next: "));
     assert!(planned > 0, "{stdout}");
     assert_eq!(starts, 1 + planned, "{stdout}");
 
-    let last_line = stdout.lines().last().unwrap();
-    assert!(last_line.starts_with("1: passed · 1 node, 10 s at rate 5 · correct · "), "{stdout}");
-
-    let correct = number_after(last_line, " · correct in ");
+    let opening =
+        format!("1: passed · 1 node, 10 s at rate 5 · correct · {}correct in ", late.unwrap_or_default());
+    let correct = number_after(last_line, &opening);
     assert_eq!(correct, planned, "{stdout}");
 
     let (_, row) = stdout.rsplit_once(" further runs      ").unwrap();

@@ -150,7 +150,32 @@ fn challenge(args: &str) -> Outcome {
 fn challenge_in(sandbox: &Sandbox, args: &str) -> Outcome {
     let args = args.replace("NODE", env::current_exe().unwrap().to_str().unwrap());
     let mut command = sandbox.command(["challenge"]);
-    sandbox::run(command.args(args.split_whitespace()).env("NODE_UNDER_TEST", ""), "")
+    let outcome = sandbox::run(command.args(args.split_whitespace()).env("NODE_UNDER_TEST", ""), "");
+
+    Outcome { stdout: without_blocked_handlers(&outcome.stdout), ..outcome }
+}
+
+/// Removes the warnings that a handler has blocked, also from the count in the last line. None of these nodes blocks, but a
+/// handler seems to if a virtual machine stands still.
+fn without_blocked_handlers(stdout: &str) -> String {
+    let (blocked, others): (Vec<&str>, Vec<&str>) =
+        stdout.split_inclusive('\n').partition(|line| line.contains(" blocked its node for "));
+    let blocked: BTreeSet<&str> =
+        blocked.iter().map(|line| line.trim_start_matches("warnings").trim()).collect();
+
+    let in_short = |count| match count {
+        0 => String::new(),
+        1 => " · 1 warning".to_owned(),
+        _ => format!(" · {count} warnings"),
+    };
+    let text = others.concat();
+    let count =
+        (1..100).find(|count| text.lines().last().is_some_and(|line| line.contains(&in_short(*count))));
+
+    match count {
+        Some(count) => text.replace(&in_short(count), &in_short(count - blocked.len())),
+        None => text,
+    }
 }
 
 fn all_challenges_fit_on_a_screen() {
@@ -236,9 +261,11 @@ fn a_challenge_can_have_two_tests() {
         line.starts_with("3d: passed · 25 nodes, 20 s at rate 100, latency 100 ms · correct · "),
         "{line}"
     );
+    assert!(line.contains(" messages/op (below 30) · median "), "{line}");
     assert!(
-        line.contains(" messages/op (below 30) · median ")
-            && line.ends_with(" · correct under partitions · one run with seed 1")
+        line.ends_with(" · correct under partitions · one run with seed 1"),
+        "{}",
+        verdict_first(&outcome)
     );
 }
 
@@ -263,7 +290,11 @@ fn an_invalid_run_misses_and_the_next_test_runs() {
         marks[4].starts_with("MISSED  correct under partitions ") && marks[4].contains(" was missing from"),
         "{marks:?}"
     );
-    assert!(last_line(&outcome).ends_with(" · MISSED: correct under partitions"), "{}", last_line(&outcome));
+    assert!(
+        last_line(&outcome).ends_with(" · MISSED: correct under partitions"),
+        "{}",
+        verdict_first(&outcome)
+    );
     assert!(outcome.stdout.contains("\nreproduce        maelstrom-workbench test -w broadcast"));
 }
 
@@ -381,7 +412,9 @@ fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
 
 /// Returns the output for the message of a failure, of which the summary of `.ci/run` shows only the first line.
 fn verdict_first(outcome: &Outcome) -> String {
-    format!("{}\n\n{}", last_line(outcome), outcome.stdout)
+    let warning = outcome.stdout.lines().find(|line| line.starts_with("warnings")).unwrap_or_default();
+
+    format!("{warning} {}\n\n{}", last_line(outcome), outcome.stdout)
 }
 
 fn deep_a_correct_node_in_python_is_never_missed() {

@@ -1,10 +1,12 @@
 //! How much of the latest real time a thread has spent itself, by computing or by waiting for anything but a processor.
 //!
 //! Linux reports only the time in its own queue for a processor. So a process that a signal or a debugger has stopped looks like one
-//! that sleeps, and that time counts as its own.
+//! that sleeps, and that time counts as its own. So does a pause of a virtual machine, but only in a lap in which the thread has slept.
 
 use std::{
     cell::Cell,
+    fs::File,
+    io::Read,
     path::Path,
     thread,
     time::{Duration, Instant},
@@ -26,6 +28,7 @@ thread_local! {
 pub(crate) struct Lap {
     cpu_time: Duration,
     starved: Option<Duration>,
+    sleeps: Option<u64>,
     began: Instant,
 }
 
@@ -37,18 +40,24 @@ impl Lap {
         }
 
         // The real time comes last, so that a delay in between is not taken for the thread's own.
-        CURRENT.set(Some(Self { cpu_time: thread_cpu_time(), starved: starved(), began: Instant::now() }));
+        let (cpu_time, starved, sleeps) = (thread_cpu_time(), starved(), sleeps());
+        CURRENT.set(Some(Self { cpu_time, starved, sleeps, began: Instant::now() }));
     }
 
     /// Returns this thread's own part of the time until `now`, if it has begun a measurement.
     pub(crate) fn own_time(now: Instant) -> Option<Duration> {
         let lap = CURRENT.get()?;
         let real_time = now - lap.began;
+        let cpu_time = thread_cpu_time().saturating_sub(lap.cpu_time);
+
+        if lap.sleeps.is_some() && lap.sleeps == sleeps() {
+            return Some(cpu_time);
+        }
 
         Some(match starved().zip(lap.starved) {
             Some((after, before)) => real_time.saturating_sub(after.saturating_sub(before)),
             // Nothing tells a wait for a processor from a sleep.
-            None if is_machine_busy() => thread_cpu_time().saturating_sub(lap.cpu_time),
+            None if is_machine_busy() => cpu_time,
             None => real_time,
         })
     }
@@ -56,6 +65,15 @@ impl Lap {
 
 fn starved() -> Option<Duration> {
     Some(Scheduling::of(Path::new("/proc/thread-self"))?.starved)
+}
+
+/// Returns how often this thread has given up its processor in order to wait.
+fn sleeps() -> Option<u64> {
+    let mut status = [0; 4096];
+    let length = File::open("/proc/thread-self/status").ok()?.read(&mut status).ok()?;
+
+    let mut lines = str::from_utf8(&status[..length]).ok()?.lines().rev();
+    lines.find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?.trim().parse().ok()
 }
 
 /// Whether other threads are waiting for this one's processor.
@@ -66,4 +84,26 @@ fn is_machine_busy() -> bool {
         thread::yield_now();
         start.elapsed() > PRECISION
     })
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    const PAUSE: Duration = Duration::from_secs(3_600);
+
+    /// A later `now` is what a thread sees after a pause of its machine.
+    #[test]
+    fn a_pause_counts_only_if_the_thread_has_slept() {
+        let own_time = |handler: fn()| {
+            CURRENT.set(None);
+            Lap::begin(Instant::now());
+            handler();
+            Lap::own_time(Instant::now() + PAUSE).unwrap()
+        };
+
+        // A page fault can make any one try sleep.
+        assert!((0..100).any(|_| own_time(|| {}) < PAUSE / 2));
+        assert!((0..100).any(|_| own_time(|| thread::sleep(PRECISION)) > PAUSE / 2));
+    }
 }

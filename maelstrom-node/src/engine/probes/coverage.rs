@@ -3,7 +3,10 @@
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 
 use crate::{
-    node::{definition::Node, part::Messages},
+    node::{
+        definition::Node,
+        part::{Messages, PartKind},
+    },
     shared_state::observed::{DeclaredHandler, UnrunHandlers},
 };
 
@@ -46,7 +49,8 @@ fn add_declared(messages: &Messages, part: &str, overridden: &[&str], handlers: 
         None => handlers.push(handler(None)),
     }
 
-    for inner in messages.parts {
+    // The handlers of a gossiped field are the runtime's, and no test has to reach them.
+    for inner in messages.parts.iter().filter(|inner| inner.kind != PartKind::Gossip) {
         // The handlers in a module or of a protocol are methods of the node itself.
         let path = match part {
             _ if !inner.kind.is_node() => part.to_owned(),

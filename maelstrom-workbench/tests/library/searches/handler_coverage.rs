@@ -173,6 +173,24 @@ fn each_part_has_its_own_handlers() {
     assert_eq!(coverage.unrun_handlers(), ["Outer::tick", "Outer::manual.*", "Outer::spare.plain.echo"]);
 }
 
+#[derive(Default)]
+struct Gossiping {
+    seen: maelstrom::Gossip<std::collections::BTreeSet<u64>>,
+}
+
+#[maelstrom::node(gossip(seen))]
+impl Gossiping {
+    #[rpc(reply(echo))]
+    fn echo(&self, echo: String) -> String {
+        echo
+    }
+}
+
+#[test]
+fn the_handlers_of_a_gossiped_field_are_not_listed() {
+    assert_eq!(coverage(echoes::<Gossiping>(), 1).unrun_handlers(), [""; 0]);
+}
+
 #[test]
 fn roles_of_one_type_share_its_handlers() {
     let simulation = echoes::<Plain>().role::<Plain>("idle", 1).role::<Inner>("other", 1);

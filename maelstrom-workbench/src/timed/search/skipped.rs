@@ -34,8 +34,8 @@ impl SkippedRuns {
         self.0.insert(number, Skipped { seed: run.seed, strategy, reason, explanation });
     }
 
-    /// Describes the first run that has the commonest reason.
-    pub(super) fn warning(&self, repeat: &dyn Fn(u64, &str) -> String) -> Option<String> {
+    /// Describes the first run that has the commonest reason. `all` also counts the runs of strategies that were not added.
+    pub(super) fn warning(&self, all: u64, repeat: &dyn Fn(u64, &str) -> String) -> Option<String> {
         let mut reasons: Vec<(&Skipped, usize)> = Vec::new();
         for run in self.0.values() {
             match reasons.iter_mut().find(|(first, _)| first.reason == run.reason) {
@@ -48,7 +48,7 @@ impl SkippedRuns {
 
         Some(format!(
             "the search skipped {} with an unknown verdict. {} repeats one with the commonest reason: {explanation}",
-            count(self.0.len(), "run"),
+            count(usize::try_from(all).unwrap_or(usize::MAX), "run"),
             repeat(*seed, strategy)
         ))
     }

@@ -90,7 +90,7 @@ fn a_search_with_only_unknown_runs_is_unknown_and_not_shrunk() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 18 runs with an unknown verdict. `.seeds(0..1).strategy(\"plain\").find(1)` repeats one with the commonest \
+        "the search skipped 30 runs with an unknown verdict. `.seeds(0..1).strategy(\"plain\").find(1)` repeats one with the commonest \
          reason: no `generate` succeeded: 8 failed, 0 indeterminate"
     );
 

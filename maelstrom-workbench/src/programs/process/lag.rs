@@ -1,6 +1,6 @@
 //! Whether a run kept up with the clock. On an overloaded machine, latencies and time-outs are not those of the nodes.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use crate::harness::{
     record::{Lateness, MessageBytes, Run, Warning, WarningKind},
@@ -18,7 +18,7 @@ const STORM_RATE: u64 = 2_000;
 const STORM_PER_OPERATION: f64 = 100.0;
 
 /// The longest of some delays, and their sum.
-#[derive(Default)]
+#[derive(Clone, Copy, Debug, Default)]
 struct Delays {
     longest: Duration,
     total: Duration,
@@ -27,17 +27,21 @@ struct Delays {
 /// The delays of a run.
 #[derive(Debug, Default)]
 pub(super) struct Lag {
-    /// When the backend has noticed that it missed a deadline, and by how much.
-    missed: Vec<(Duration, Duration)>,
+    /// By how much the backend has missed its deadlines, by the second in which it noticed that.
+    missed: BTreeMap<u64, Delays>,
     /// The longest time that a node has waited for a processor in all, with its name.
     starved: Option<(Duration, String)>,
 }
 
 impl Delays {
     fn of(delays: impl IntoIterator<Item = Duration>) -> Self {
-        let add = |sum: Self, delay| Self { longest: sum.longest.max(delay), total: sum.total + delay };
+        let unusual = delays.into_iter().filter(|delay| *delay >= MIN_DELAY);
 
-        delays.into_iter().filter(|delay| *delay >= MIN_DELAY).fold(Self::default(), add)
+        unusual.map(|delay| Self { longest: delay, total: delay }).fold(Self::default(), Self::and)
+    }
+
+    fn and(self, other: Self) -> Self {
+        Self { longest: self.longest.max(other.longest), total: self.total + other.total }
     }
 
     fn distort(&self, time: Duration) -> bool {
@@ -49,7 +53,8 @@ impl Lag {
     /// Records by how much the backend has missed a deadline.
     pub(super) fn missed_by(&mut self, now: Duration, delay: Duration) {
         if delay >= MIN_DELAY {
-            self.missed.push((now, delay));
+            let of_second = self.missed.entry(now.as_secs()).or_default();
+            *of_second = of_second.and(Delays::of([delay]));
         }
     }
 
@@ -77,7 +82,7 @@ impl Lag {
     }
 
     fn delays_since(&self, since: Duration) -> Delays {
-        Delays::of(self.missed.iter().filter(|(time, _)| *time >= since).map(|(_, delay)| *delay))
+        self.missed.range(since.as_secs()..).fold(Delays::default(), |sum, (_, delays)| sum.and(*delays))
     }
 
     fn much_starved(&self, run: Duration) -> Option<&(Duration, String)> {

@@ -132,8 +132,8 @@ pub(super) enum Remedy {
     OnlyBackup,
     /// The file opens after a cut at the damage, without the later writes. The manual has the conditions, so the error gives no command.
     Cut,
-    /// Like [`Cut`](Self::Cut), but it may be no damage: an older runtime truncates before it has erased an incomplete line's beginning,
-    /// and a power loss then leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
+    /// Like [`Cut`](Self::Cut), but it may be no damage: if a program truncates the file before it has erased an incomplete line's
+    /// beginning, a power loss leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
     CutOrRepeatStart,
 }
 
@@ -153,8 +153,8 @@ impl fmt::Display for Unreadable {
                     }
                     Remedy::Cut => "",
                     Remedy::CutOrRepeatStart => {
-                        ". Only if the power failed while a program with an older runtime was starting, no write is lost: start that \
-                         program once more, and stop it"
+                        ". Only if the power failed during a start of another build of this node, no write is lost: start that \
+                         build once more, and stop it"
                     }
                 };
                 write!(f, "damaged at byte {offset}: {reason}{advice}")

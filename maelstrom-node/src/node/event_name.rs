@@ -64,13 +64,15 @@ impl EventName {
 
 impl fmt::Display for EventName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let noun = if self.is_timer { "timer" } else { "event" };
+        // A simulation with properties names each event, so this avoids `write!`.
+        f.write_str(if self.is_timer { "the timer `" } else { "the event `" })?;
 
         if f.alternate() {
-            write!(f, "the {noun} `{}`", self.path())
+            f.write_str(&self.path())?;
         } else {
-            write!(f, "the {noun} `{}`", self.variant())
+            f.write_str(self.variant())?;
         }
+        f.write_str("`")
     }
 }
 

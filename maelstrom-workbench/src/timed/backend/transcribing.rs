@@ -17,7 +17,7 @@ use crate::{
     timed::transcript::{Actor, Beginning, EngineStep},
 };
 
-/// The handlers that have run in the current step of a rerun or a trace. A program in lock step does not tell them.
+/// The handlers that have run in the current step, if they are wanted. A program in lock step does not tell them.
 #[derive(Default)]
 pub(crate) struct HandlerNames {
     is_wanted: Cell<bool>,

@@ -86,8 +86,7 @@ pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
 
 impl<'k> Key<'k> {
     fn read(payload: &RawPayload<'k>) -> Result<Self> {
-        let begins_with =
-            |sign| payload.iter().any(|(name, value)| name == "key" && value.get().starts_with(sign));
+        let begins_with = |sign| payload.texts().any(|(name, json)| name == "key" && json.starts_with(sign));
         let key = if begins_with('[') {
             let (session, number) = payload.field("key")?;
             Self::Numbered { session, number }
@@ -95,7 +94,7 @@ impl<'k> Key<'k> {
             && let Some(text) = payload.field::<Value>("key")?[FOLLOW_UP].as_str()
         {
             Self::FollowUp(text.to_owned().into())
-        } else if payload.get("generated").is_some_and(|flag| flag.get() == "true") {
+        } else if payload.text("generated") == Some("true") {
             Self::Generated(payload.str_field("key")?)
         } else {
             Self::Plain(payload.str_field("key")?)

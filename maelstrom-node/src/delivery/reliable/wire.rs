@@ -81,7 +81,7 @@ pub(crate) struct Cursor {
 
 impl<'m> Batch<'m> {
     pub(crate) fn read(payload: &RawPayload<'m>) -> Result<Self> {
-        let bytes = payload.get("messages").map_or(0, |list| list.get().len());
+        let bytes = payload.text("messages").map_or(0, str::len);
         if bytes > MAX_LIST_BYTES {
             return Err(Error::malformed_request(format_args!(
                 "`{BATCH}`: the field `messages`: it has {bytes} bytes; the limit is {MAX_LIST_BYTES}"

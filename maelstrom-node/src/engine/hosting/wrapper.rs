@@ -12,7 +12,7 @@ use crate::{
     base::{
         error::{Error, ErrorCode, Result},
         limits::MAX_REPLY_BYTES,
-        wire::{Body, NodeId, RawMessage, RawPayload, trusted_raw_value},
+        wire::{Body, NodeId, RawMessage, RawPayload, raw_value},
     },
     delivery::{
         idempotency::{KEYED, KeyedRequest},
@@ -217,15 +217,10 @@ pub fn halt(ctx: &Outer, outcome: Result<()>) {
     ctx.runtime().halt(outcome);
 }
 
-/// Returns the text of a batch, without reading it again.
+/// Returns the text of a batch.
 #[expect(clippy::missing_panics_doc, reason = "a batch is always JSON")]
 pub fn raw_batch(records: &Batch) -> Box<RawValue> {
-    let text = records.to_string();
-
-    match trusted_raw_value(&text) {
-        Some(raw) => raw.to_owned(),
-        None => RawValue::from_string(text).expect("the text of a batch is JSON"),
-    }
+    raw_value(&records.to_string()).expect("the text of a batch is JSON").to_owned()
 }
 
 /// Returns all that the node has stored.

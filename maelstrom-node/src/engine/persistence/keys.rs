@@ -58,7 +58,7 @@ impl AnyEngine {
         }
 
         // The gateway has checked against a program that may have ended since. Like its refusal, this one leaves the key unused.
-        if message.body.payload.get(FROM_HTTP).is_some_and(|flag| flag.get() == "true")
+        if message.body.payload.text(FROM_HTTP) == Some("true")
             && let Some(known) = self.messages.fields_over_http(inner.kind())
             && let Err(error) = check_fields(&inner.body.payload, &known)
         {

@@ -53,5 +53,5 @@ impl AnyEngine {
 }
 
 fn is_optional(message: &RawMessage<'_>) -> bool {
-    message.body.payload.get(OPTIONAL).is_some_and(|mark| mark.get() == "true")
+    message.body.payload.text(OPTIONAL) == Some("true")
 }

@@ -75,7 +75,7 @@ impl<'l> Line<'l> {
 
         let mut clues = Clues::default();
         for (name, value) in &self.body.0 {
-            clues.take(name, value);
+            clues.take(name, value.get());
         }
         clues.add_variants([&self.src, &self.dest], &mut kind);
 

@@ -166,12 +166,16 @@ impl Cluster<'_> {
 
         let text = format!(
             "a node seems to hang: after the run, {} got no reply to {TRIES} more tries in {} s without faults.\n\
-             Look for a deadlock, or for a lost message that is never sent again.\n\
-             If the node needs longer, raise `recovery_time`. \
-             If it may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`",
+             Look for a deadlock, or for a lost message that is never sent again.",
             format::list(&requests, "and"),
             length.as_secs()
         );
-        Some(Cause::NoReply.unknown(text).prove(Evidence::of([example])))
+
+        // The result's `error` stays without the settings, for tests that can't change them.
+        let explanation = format!(
+            "{text}\nIf the node needs longer, raise `recovery_time`. \
+             If it may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`"
+        );
+        Some(Cause::NoReply.unknown(text).explain(Some(explanation)).prove(Evidence::of([example])))
     }
 }

@@ -139,7 +139,7 @@ impl Driver {
     fn start_session(&self) -> Result<Session> {
         let downloads = tempfile::tempdir_in(self.directory.path()).map(TempDir::keep);
         let downloads = downloads.map_err(|error| Failure(format!("no directory for downloads: {error}")))?;
-        let options = json!({"binary": self.browser, "args": FLAGS, "prefs": {
+        let options = json!({"binary": self.browser, "args": FLAGS, "browserStartupTimeout": PAGE_TIMEOUT_MS, "prefs": {
             "download.default_directory": downloads,
             "profile.default_content_setting_values.automatic_downloads": 1,
         }});
@@ -352,11 +352,14 @@ impl Browser<'_> {
 
 impl Drop for Browser<'_> {
     fn drop(&mut self) {
+        // A page may still have a timer that reloads it, in the middle of the next test's commands.
+        let is_clean = !thread::panicking() && self.go("about:blank").and_then(|()| self.console()).is_ok();
+
         let session = mem::take(&mut self.session);
-        if thread::panicking() {
-            let _ = self.driver.delete(&session.path);
-        } else {
+        if is_clean {
             self.driver.idle.lock().unwrap_or_else(PoisonError::into_inner).push(session);
+        } else {
+            let _ = self.driver.delete(&session.path);
         }
     }
 }

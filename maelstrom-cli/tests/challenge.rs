@@ -15,6 +15,7 @@ use test_support::{
     lazy::{Laziness, Lazy},
     sandbox,
     sandbox::{Outcome, Sandbox},
+    stalls::reports_blocking,
 };
 
 fn main() {
@@ -159,7 +160,7 @@ fn challenge_in(sandbox: &Sandbox, args: &str) -> Outcome {
 /// handler seems to if a virtual machine stands still.
 fn without_blocked_handlers(stdout: &str) -> String {
     let (blocked, others): (Vec<&str>, Vec<&str>) =
-        stdout.split_inclusive('\n').partition(|line| line.contains(" blocked its node for "));
+        stdout.split_inclusive('\n').partition(|line| reports_blocking(line));
     let blocked: BTreeSet<&str> =
         blocked.iter().map(|line| line.trim_start_matches("warnings").trim()).collect();
 
@@ -339,7 +340,9 @@ fn processes_are_the_default() {
 
     let command =
         format!("maelstrom-workbench challenge 1 --bin {} --simulate", env::current_exe().unwrap().display());
-    assert!(criteria(&outcome)[1].ends_with(&format!("for more, run {command}")), "{}", outcome.stdout);
+    // After a late start, a row on the timeouts comes before it.
+    let further_runs = criteria(&outcome).pop().unwrap();
+    assert!(further_runs.ends_with(&format!("for more, run {command}")), "{}", outcome.stdout);
 }
 
 fn a_topology_is_shown_and_other_options_of_test_are_refused() {

@@ -50,7 +50,8 @@ impl Lap {
         let real_time = now - lap.began;
         let cpu_time = thread_cpu_time().saturating_sub(lap.cpu_time);
 
-        if lap.sleeps.is_some() && lap.sleeps == sleeps() {
+        // A system that only imitates `/proc` may have no times of waiting, and a count that never changes.
+        if lap.starved.is_some() && lap.sleeps.is_some() && lap.sleeps == sleeps() {
             return Some(cpu_time);
         }
 

@@ -325,8 +325,8 @@ fn zeros_within_a_checksum_name_the_crash_that_can_leave_them() {
     for kept in [1, 9, 10] {
         fs::write(&file, [&lines[..], &b"a626a26e 4"[..kept], &[0; 512], &[0x1a; 512]].concat()).unwrap();
 
-        let reason = "the last line has zeros. Only if the power failed during a start of another build of this node, \
-                      no write is lost: start that build once more, and stop it";
+        let reason = "the last line has zeros. If the power failed during a start of another build of this node, \
+                      start that build once more, and stop it. If it refuses the file too, the file is damaged";
         assert_eq!(
             failure(&mut ledger(&data)).1,
             format!("Error: crash (13): {} is damaged at byte {}: {reason}\n", file.display(), lines.len())

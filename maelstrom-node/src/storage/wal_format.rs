@@ -153,8 +153,8 @@ impl fmt::Display for Unreadable {
                     }
                     Remedy::Cut => "",
                     Remedy::CutOrRepeatStart => {
-                        ". Only if the power failed during a start of another build of this node, no write is lost: start that \
-                         build once more, and stop it"
+                        ". If the power failed during a start of another build of this node, start that build once more, and stop it. \
+                         If it refuses the file too, the file is damaged"
                     }
                 };
                 write!(f, "damaged at byte {offset}: {reason}{advice}")

@@ -33,7 +33,7 @@ pub(crate) fn carried_types(kind: &str, line: &str) -> Option<String> {
     }
 
     let message = RawMessage::from_line(line).ok()?;
-    types_in(message.body.payload.get("messages")?.get())
+    types_in(message.body.payload.text("messages")?)
 }
 
 /// The same, given the batch's field `messages`.

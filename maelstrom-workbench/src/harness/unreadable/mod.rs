@@ -346,7 +346,7 @@ pub(crate) fn version_name(layout: &Layout, node: &str, version: usize) -> SmolS
 }
 
 fn is_optional(payload: &RawPayload<'_>) -> bool {
-    payload.get(OPTIONAL).is_some_and(|value| value.get() == "true")
+    payload.text(OPTIONAL) == Some("true")
 }
 
 fn error_in(message: &RawMessage<'_>) -> Option<Error> {

@@ -1,6 +1,6 @@
 //! What users and contributors wait for: the CPU time of builds from a fresh clone, relative to a baseline in the same run.
 //!
-//! `cargo bench -p examples --bench clean_build [-- PART… --commit HEAD --baseline 895d0435 --rounds 1]`
+//! `cargo bench -p examples --bench clean_build [-- PART… --commit HEAD --baseline COMMIT --rounds 1]`
 //!
 //! | Part | Measures | Relative to |
 //! | --- | --- | --- |

@@ -107,7 +107,7 @@ fn a_newer_trace_is_not_replayed() {
     }
 }
 
-/// Release bb78a97 did not record the operation of a request. Kafka's operations have none, one or several.
+/// The oldest run folders lack the operation of a request. Kafka's operations have none, one or several.
 #[test]
 fn operations_are_inferred_as_they_would_have_been_recorded() {
     for (name, program) in [("broadcast", BROADCAST), ("kafka", env!("CARGO_BIN_EXE_5b-multi-node-log"))] {

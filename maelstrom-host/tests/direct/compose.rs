@@ -32,7 +32,7 @@ trials![
 const EARLIER_FILE: &str = include_str!("compose-without-project.yaml");
 const EARLIER_MEMBERS: &str = "n1=m1:7400 n2=m2:7400";
 
-/// What release d564fcce wrote after n4 had replaced n1.
+/// A stored file with a project's name, from after n4 had replaced n1.
 const FILE_OF_D564FCCE: &str = include_str!("compose-with-project.yaml");
 const MEMBERS_OF_D564FCCE: &str = "n2=m2:7400 n3=m3:7400 n4=m4:7400";
 const ENVIRONMENT_OF_D564FCCE: &str = "COMPOSE_PROJECT_NAME=kv-f495f0b6\nDOT_ENV_FILE=present\n";

@@ -231,7 +231,7 @@ fn deltas_keep_their_form() {
     );
 }
 
-/// Earlier releases write this form.
+/// Stored data can have this form.
 #[test]
 fn an_insertion_may_carry_the_removal_of_what_it_replaces() {
     let text = r#"[[[4,[["n1",7],1]],[]],[[4,[["n1",7],2]],[[["n1",7],1,1]]]]"#;

@@ -36,7 +36,7 @@ impl CountsCores {
 
 pub(crate) fn idle_steps_wait_for_the_next_command_if_the_program_agrees() {
     let (run, commands) = with_commands("");
-    // Like a program of release 34b5fda, it then knows nothing of the offer.
+    // Like a program without the answer `idles`, it then knows nothing of the offer.
     let (plain_run, plain_commands) = with_commands("unset MAELSTROM_LOCKSTEP_IDLE;");
 
     assert_eq!(lines(&run), lines(&plain_run));

@@ -11,7 +11,7 @@ use crate::{
 };
 
 impl UnrunHandlers {
-    /// Returns all handlers of a node, its modules and its parts.
+    /// Returns all handlers of a node, its modules and its parts, but not those of its gossiped fields.
     pub fn of<N: Node>() -> Self {
         Self::declared_in(N::MESSAGES)
     }

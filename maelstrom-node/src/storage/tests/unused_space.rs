@@ -240,7 +240,7 @@ fn a_second_crash_during_the_start_leaves_no_damage() {
     assert_eq!(refused, 0);
 }
 
-/// The steps are those of 4d3c36ea, which erases only the number of an incomplete line, and only before unused space.
+/// The steps are those of a start that erases only the number of an incomplete line, and only before unused space.
 #[test]
 fn a_second_crash_during_a_start_that_truncates_first_opens_or_names_a_remedy_that_loses_nothing() {
     let (checked, refused) = check_starts(|mut file, contents, last_line| {

@@ -81,6 +81,7 @@ impl Lag {
         }
     }
 
+    /// Returns the delays from the beginning of that second on.
     fn delays_since(&self, since: Duration) -> Delays {
         self.missed.range(since.as_secs()..).fold(Delays::default(), |sum, (_, delays)| sum.and(*delays))
     }

@@ -131,6 +131,7 @@ impl Coverage {
     /// Returns the handlers that no message, event or timer has reached at any node: `Type::method`, or
     /// `Type::part.method` in a part. The method is `*` if they are not known, as for a [`Node`](maelstrom::Node) that is
     /// written by hand, and for a version that never started. So the list is empty only if all have run.
+    /// The runtime's own handlers of a gossiped field don't count.
     pub fn unrun_handlers(&self) -> Vec<String> {
         self.handlers.unrun()
     }

@@ -32,7 +32,7 @@ use self::{
     failure::{Failure, Rule},
 };
 
-/// Together they have each trouble and each addition, and each has broken a rule in the release `a4f57fb6`.
+/// Together they have each trouble and each addition, and each is known to expose a mistake.
 const QUICK_CASES: [u64; 8] = [1, 2, 12, 16, 35, 42, 63, 194];
 const DEEP_CASES: u64 = 100;
 

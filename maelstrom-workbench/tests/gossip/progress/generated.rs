@@ -22,7 +22,7 @@ use super::{
 };
 use crate::gossip::generated::{case::one_of, deep_seeds};
 
-/// Each has failed in the release `4a5c8abb`.
+/// Each is known to expose a lack of progress.
 const QUICK_CASES: [u64; 5] = [6, 8, 52, 59, 96];
 
 const TICK_MS: u64 = 100;

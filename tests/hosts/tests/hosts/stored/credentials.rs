@@ -18,7 +18,7 @@ use crate::{
 
 const RELEASE: &str = "cd1ec5b1";
 pub(super) const AUTHORITY: &str = "authority 0123456789abcdef";
-/// The authority that `drop-old-authorities` has dropped in the sample of d564fcce.
+/// The authority that `drop-old-authorities` has dropped in the stored samples.
 const DROPPED: &str = "authority 7c237c46f5c4abe4";
 
 trials![
@@ -76,7 +76,7 @@ async fn a_dropped_authority_stays_dropped() {
     until_logged(&shell.0.join("log"), DROPPED).await;
 }
 
-/// Writes what the `setup` of cd1ec5b1 wrote, with new keys.
+/// Writes version 1 of the folders of `setup`, with new keys.
 pub(super) fn write_folders(shell: &Shell, authority: &str, members: &str) {
     let new_key = || KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
     let key = new_key();

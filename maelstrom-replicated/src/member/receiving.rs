@@ -28,7 +28,7 @@ impl Member {
             return Ok(());
         }
 
-        if message.body.payload.get(GetStatus::AFTER_FREEZE).is_some() {
+        if message.body.payload.text(GetStatus::AFTER_FREEZE).is_some() {
             self.clock.forget_delays();
         }
 

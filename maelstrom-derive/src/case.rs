@@ -28,19 +28,30 @@ const CASES: [(&str, Case); 8] = [
     ("SCREAMING-KEBAB-CASE", Case::UpperKebab),
 ];
 
-impl Case {
+/// The option `rename_all` of a block.
+#[derive(Clone)]
+pub(crate) struct RenameAll {
+    pub(crate) word: Ident,
+    /// The name of the rule, such as `camelCase`.
+    pub(crate) rule: &'static str,
+    pub(crate) case: Case,
+}
+
+impl RenameAll {
     /// Parses `= "camelCase"`.
     pub(crate) fn parse(word: &Ident, input: ParseStream<'_>) -> Result<Self> {
         let written = wire_name(word, input)?;
 
-        if let Some((_, case)) = CASES.iter().find(|(name, _)| *name == written.value()) {
-            return Ok(*case);
+        if let Some(&(rule, case)) = CASES.iter().find(|(name, _)| *name == written.value()) {
+            return Ok(Self { word: word.clone(), rule, case });
         }
 
         let names = CASES.map(|(name, _)| format!("{name:?}")).join(", ");
         Err(syn::Error::new(written.span(), format_args!("expected one of {names}")))
     }
+}
 
+impl Case {
     pub(crate) fn apply(self, name: &str) -> String {
         match self {
             Self::AsWritten => name.to_owned(),

@@ -1,12 +1,20 @@
-//! Finds conflicts between handlers.
+//! Finds conflicts between handlers, and options that don't fit the handlers.
 
 use proc_macro2::Ident;
-use syn::ext::IdentExt;
+use syn::{LitStr, ext::IdentExt};
 
 use crate::{
+    case::RenameAll,
     errors::Errors,
     model::{EventHandler, Handler, ListedProtocol, Message, Model, Part, PartKind, Stub},
 };
+
+/// An option of the node that names an event.
+#[derive(Clone, Copy)]
+pub(crate) enum EventOption {
+    OnDue,
+    OnChange,
+}
 
 /// Adds a handler to the model, unless it conflicts with another. Returns whether it was added.
 pub(crate) fn push_handler(model: &mut Model, handler: Handler, errors: &mut Errors) -> bool {
@@ -117,8 +125,7 @@ pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
         model.parts.push(part);
         return;
     };
-    let kind = if has_client { "part" } else { "field" };
-    errors.add(field, format_args!("the {kind} `{field}` {message}"));
+    errors.add(field, format_args!("the {} `{field}` {message}", part.noun()));
 }
 
 fn share_storage(first: &Part, second: &Part) -> bool {
@@ -153,4 +160,70 @@ pub(crate) fn is_only(annotation: &str, first: Option<&Ident>, method: &Ident, e
         errors.add(first, format_args!("the first `#[{annotation}]` is here"));
     }
     first.is_none()
+}
+
+/// Reports each option that names no fitting event, and forgets such an `on_change`. If the node has modules, `link_modules` looks for the
+/// events that its own block lacks.
+pub(crate) fn event_options(model: &mut Model, errors: &mut Errors) {
+    let mut unfit = Vec::new();
+
+    for (option, method) in model.event_options() {
+        let fits = match model.event(method) {
+            None => model.has_modules() || event_fits(option, method, None, errors),
+            // An invalid event has its own error.
+            Some(event) if !event.is_valid => event.fields.len() == 1,
+            Some(event) => {
+                event_fits(option, method, Some((event.callee.is_async, event.fields.len())), errors)
+            }
+        };
+        unfit.extend((!fits).then(|| method.clone()));
+    }
+
+    for gossip in model.parts.iter_mut().filter_map(|part| part.gossip.as_mut()) {
+        gossip.on_change.take_if(|method| unfit.contains(method));
+    }
+}
+
+/// Returns whether an option can use the event that it names, and reports it if not. `signature` says whether that event is `async`, and
+/// how many parameters it has. It is `None` if there is no such event.
+pub(crate) fn event_fits(
+    option: EventOption,
+    method: &Ident,
+    signature: Option<(bool, usize)>,
+    errors: &mut Errors,
+) -> bool {
+    let message = match (option, signature) {
+        (EventOption::OnDue, Some((true, _))) => format!(
+            "a timer is removed together with its event's writes, so `{method}` can't be `async`: take `&mut self`, and wait in \
+             `ctx.spawn(…)`"
+        ),
+        (_, Some((_, 1))) => return true,
+        (EventOption::OnDue, _) => {
+            format!(
+                "`on_due` needs an event that takes the timer's key: `#[event] fn {method}(&mut self, key: …)`"
+            )
+        }
+        (EventOption::OnChange, _) => {
+            format!(
+                "`on_change` needs an event with one parameter: `#[event] fn {method}(&mut self, deltas: Vec<…>)`"
+            )
+        }
+    };
+
+    errors.add(method, message);
+    false
+}
+
+/// Reports a module without `rename_all` if its node's rule would change the name of one of these fields. The module's code is generated
+/// before the node's rule is known, so it can't inherit that rule.
+pub(crate) fn rename_all_of_module(model: &Model, module: &Ident, fields: &[LitStr], errors: &mut Errors) {
+    let Some(RenameAll { rule, case, .. }) = &model.rename_all else { return };
+    let Some(field) = fields.iter().find(|field| case.apply(&field.value()) != field.value()) else { return };
+
+    let (written, renamed) = (field.value(), case.apply(&field.value()));
+    let message = format_args!(
+        "the module `{module}` lacks its node's `rename_all`, so this field would be `{written}` in messages, and not `{renamed}`: \
+         write `#[maelstrom::handlers(rename_all = \"{rule}\")]` above its `impl`. To keep `{written}`, write `rename_all = \"snake_case\"` there"
+    );
+    errors.add(field, message);
 }

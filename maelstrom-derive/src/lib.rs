@@ -214,6 +214,14 @@ pub fn merge(item: TokenStream) -> TokenStream {
     with_errors(merge::derive(item.into()))
 }
 
+/// Generates the event enum of a node from the summaries of its modules. Only generated code invokes it.
+#[doc(hidden)]
+#[proc_macro]
+pub fn link_modules(input: TokenStream) -> TokenStream {
+    let expansion = expand::link_modules(Reader::current(), input.into());
+    expansion.map_or_else(|error| error.to_compile_error().into(), with_errors)
+}
+
 /// Always an error, which names the attribute [`node`](macro@node).
 #[proc_macro_derive(Node)]
 pub fn derive_node(_: TokenStream) -> TokenStream {

@@ -2,7 +2,7 @@
 
 use std::env;
 
-use proc_macro2::Span;
+use proc_macro2::{Ident, Span};
 
 /// An editor gets further code, which connects the user's tokens with documentation and with each other. The compiler never sees that
 /// code, so it takes no build time, and can't change what compiles.
@@ -30,5 +30,11 @@ impl Reader {
             Self::Compiler => span,
             Self::Editor => Span::call_site(),
         }
+    }
+
+    /// Returns a name that is derived from a word of the user, at the position that [`lent`](Self::lent) gives it.
+    pub(crate) fn unlinked(self, mut name: Ident) -> Ident {
+        name.set_span(self.lent(name.span()));
+        name
     }
 }

@@ -136,6 +136,15 @@ pub(crate) fn parameters(generics: &Generics) -> impl Iterator<Item = &Ident> {
     })
 }
 
+/// Generates the parameters of a type alias, which can have no bounds.
+pub(crate) fn without_bounds(generics: &Generics) -> TokenStream {
+    let parameters = generics.params.iter().map(|parameter| match parameter {
+        GenericParam::Type(ty) => ty.ident.to_token_stream(),
+        other => other.to_token_stream(),
+    });
+    quote::quote!(<#(#parameters),*>)
+}
+
 pub(crate) fn last_segment(ty: &Type) -> Option<&PathSegment> {
     match peel(ty) {
         Type::Path(path) => path.path.segments.last(),

@@ -69,6 +69,55 @@ impl Catalog for Library {
 }
 """
 
+MODULES = """
+#[derive(Default)]
+struct Member;
+
+#[maelstrom::node(handlers(election, replication))]
+impl Member {
+    #[message]
+    fn start(ctx: &Context<Self>) {
+        ctx.peer("n1").resign(1);
+        ctx.after(Duration::ZERO, MemberEvent::Resend { index: 1 });
+    }
+}
+
+mod election {
+    use super::*;
+
+    #[maelstrom::handlers]
+    impl Member {
+        #[message]
+        fn resign(ctx: &Context<Self>, _term: u64) {
+            ctx.after(Duration::ZERO, MemberEvent::Suspect);
+        }
+
+        #[event]
+        async fn suspect(ctx: &Context<Self>) -> maelstrom::Result<()> {
+            ctx.peer("n2").append(2).await.map(drop)
+        }
+    }
+}
+
+mod replication {
+    use super::{Context, Member, MemberEvent};
+
+    #[maelstrom::handlers]
+    impl Member {
+        #[rpc(reply(matched))]
+        fn append(_index: u64) -> bool {
+            true
+        }
+
+        #[event]
+        fn resend(ctx: &Context<Self>, index: u64) {
+            ctx.peer("n3").resign(index);
+            ctx.after(std::time::Duration::MAX, MemberEvent::Suspect);
+        }
+    }
+}
+"""
+
 editor = None
 
 
@@ -399,6 +448,56 @@ class Navigation(unittest.TestCase):
 
                 missed = {number for number, line in enumerate(source.splitlines()) if re.search(spellings, line)}
                 self.assertEqual({line for line, _ in compiler_errors(source)}, missed)
+
+
+class HandlersInModules(unittest.TestCase):
+    """Each test covers the node's own block, the handler's module and a sibling module."""
+
+    SOURCE = SOURCE + MODULES
+
+    def at(self, excerpt):
+        return replaced(excerpt.replace("$0", ""), excerpt, self.SOURCE)
+
+    def offered(self, old, new):
+        return {re.match(r"\w*", label)[0] for label in editor.completions(replaced(old, new, self.SOURCE))}
+
+    def test_neither_the_compiler_nor_the_editor_finds_an_error(self):
+        self.assertEqual(compiler_errors(self.SOURCE), set())
+        self.assertEqual(editor.errors(self.SOURCE), set())
+
+    def test_the_client_offers_the_handlers_of_all_blocks(self):
+        for call in '"n1").resign(1)', '"n2").append(2).await.map(drop)', '"n3").resign(index)':
+            with self.subTest(call):
+                self.assertLessEqual({"start", "resign", "append"}, self.offered(call, call[:6] + "$0"))
+
+    def test_the_event_enum_offers_the_events_of_all_blocks(self):
+        for event in "MemberEvent::Resend { index: 1 }", "ZERO, MemberEvent::Suspect", "MAX, MemberEvent::Suspect":
+            with self.subTest(event):
+                self.assertLessEqual({"Suspect", "Resend"}, self.offered(event, event.partition("::")[0] + "::$0"))
+
+    def test_calls_and_events_lead_to_their_handlers(self):
+        for excerpt, handler in [
+            (".$0resign(1)", "fn resign("),
+            (".$0append(2)", "fn append("),
+            (".$0resign(index)", "fn resign("),
+            ("MemberEvent::$0Resend", "fn resend("),
+            ("ZERO, MemberEvent::$0Suspect", "fn suspect("),
+            ("MAX, MemberEvent::$0Suspect", "fn suspect("),
+        ]:
+            with self.subTest(excerpt):
+                found = editor.definitions(self.at(excerpt))
+                self.assertTrue(any(handler in line for line in found), found)
+
+    def test_a_handler_leads_to_its_callers(self):
+        for excerpt, callers in [
+            ("fn $0resign(", [".resign(1)", ".resign(index)"]),
+            ("fn $0suspect(", ["ZERO, MemberEvent::Suspect", "MAX, MemberEvent::Suspect"]),
+        ]:
+            found = editor.references(self.at(excerpt))
+
+            for caller in callers:
+                with self.subTest(caller):
+                    self.assertTrue(any(caller in line for line in found), found)
 
 
 class Rustdoc(unittest.TestCase):

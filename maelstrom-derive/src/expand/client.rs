@@ -1,12 +1,15 @@
 //! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call` or `Calls`.
 //!
 //! A parameter of type `&T` is borrowed when it is sent and owned when it is received, so the client clones nothing.
+//!
+//! The client of a node with modules wraps the client of each module in turn, and dereferences to them. So a call finds a module's handler
+//! as it finds any other, without an import.
 
 use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 use syn::{Generics, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols, type_docs, unlinted};
+use super::{Names, allow_lints, doc, docs_or, modules, parts, payload, protocols, type_docs, unlinted};
 use crate::{
     model::{Block, Callee, Field, Handler, Message, Model, Passing, Stub},
     types,
@@ -19,12 +22,14 @@ struct Method {
 }
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
+    if model.block == Block::Handlers {
+        return of_module(model, names);
+    }
+
     let Model { krate, name, self_ty, .. } = model;
     let Names { client, recipients, .. } = names;
     let allow_lints = allow_lints(model);
-    let mut generics = model.generics.clone();
-    generics.params.insert(0, parse_quote!('c));
-    generics.params.push(parse_quote!(#recipients: #krate::Recipients));
+    let generics = with_recipients(model, names);
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
     let about = type_docs(
         &format!("Sends messages and requests to other `{name}` nodes. Made by `ctx.peers` and `ctx.peer`."),
@@ -49,10 +54,21 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             }
         }
     });
+
+    let (handle, handle_ty) = (handle(model), quote!(#krate::PeerHandle<'c, #self_ty, #recipients>));
+    let (wrapped, wrap, dereference) = if model.has_modules() {
+        let wrapped = module_clients(model, names);
+        let (with_target, target) = modules::with_name_for(&wrapped, &generics, model, names);
+        let dereference = dereference(&with_target, &quote!(#client #ty_generics), &target, model);
+        (wrapped, quote!(::core::convert::From::from(handle)), Some(dereference))
+    } else {
+        (handle_ty.clone(), quote!(handle), None)
+    };
+
     quote! {
         #about
         #allow_lints
-        pub struct #client #impl_generics (#krate::PeerHandle<'c, #self_ty, #recipients>) #where_clause;
+        pub struct #client #impl_generics (#wrapped) #where_clause;
 
         #[automatically_derived]
         #allow_lints
@@ -62,25 +78,144 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
 
         #[automatically_derived]
-        impl #impl_generics ::core::convert::From<#krate::PeerHandle<'c, #self_ty, #recipients>>
-            for #client #ty_generics
-        #where_clause
-        {
-            fn from(handle: #krate::PeerHandle<'c, #self_ty, #recipients>) -> Self {
-                Self(handle)
+        impl #impl_generics ::core::convert::From<#handle_ty> for #client #ty_generics #where_clause {
+            fn from(handle: #handle_ty) -> Self {
+                Self(#wrap)
             }
         }
 
         #[automatically_derived]
         impl #impl_generics ::core::fmt::Debug for #client #ty_generics #where_clause {
             fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-                ::core::fmt::Debug::fmt(&self.0, f)
+                ::core::fmt::Debug::fmt(&#handle, f)
             }
         }
 
         #requests
+        #dereference
         #of_protocols
     }
+}
+
+/// Generates the place of the `PeerHandle` in a method of the client.
+pub(super) fn handle(model: &Model) -> TokenStream {
+    let krate = &model.krate;
+    if model.block == Block::Handlers || model.has_modules() {
+        quote!((*#krate::__private::modules::HasHandle::handle(&self.0)))
+    } else {
+        quote!(self.0)
+    }
+}
+
+/// Generates the client of a module, which wraps the clients of the node's later modules.
+fn of_module(model: &Model, names: &Names) -> TokenStream {
+    let Model { krate, name, self_ty, .. } = model;
+    let Names { client, recipients, format: inner, .. } = names;
+    let (wrapper, module, allow_lints) =
+        (names.module_client(), quote!(#krate::__private::modules), allow_lints(model));
+
+    let implementation = |recipients_bound: TokenStream, methods: Vec<TokenStream>| {
+        let mut generics = model.generics.clone();
+        generics.params.insert(0, parse_quote!('c));
+        generics.params.push(parse_quote!(#recipients: #krate::#recipients_bound));
+        generics.params.push(
+            parse_quote!(#inner: #module::HasHandle<Handle = #krate::PeerHandle<'c, #self_ty, #recipients>>),
+        );
+        let (impl_generics, _, where_clause) = generics.split_for_impl();
+
+        quote!(#[automatically_derived] #allow_lints impl #impl_generics #wrapper<#inner> #where_clause { #(#methods)* })
+    };
+    let messages = implementation(quote!(Recipients), methods(model, names, false));
+    let requests = implementation(quote!(CallTarget), methods(model, names, true));
+
+    let parameters = types::without_bounds(&with_recipients(model, names));
+    let dereference = dereference(&parse_quote!(<#inner>), &quote!(#wrapper<#inner>), &quote!(#inner), model);
+    let about = type_docs(&format!("Sends the messages of this module to other `{name}` nodes."), model);
+
+    quote! {
+        #about
+        #allow_lints
+        pub struct #wrapper<#inner>(#inner);
+
+        #about
+        #allow_lints
+        pub type #client #parameters = #wrapper<#module::Innermost<'c, #self_ty, #recipients>>;
+
+        #messages
+        #requests
+        #dereference
+
+        #[automatically_derived]
+        impl<#inner: #module::HasHandle> #module::HasHandle for #wrapper<#inner> {
+            type Handle = #inner::Handle;
+
+            fn handle(&self) -> &Self::Handle {
+                #inner::handle(&self.0)
+            }
+        }
+
+        #[automatically_derived]
+        impl<'c, N, #recipients, #inner> ::core::convert::From<#krate::PeerHandle<'c, N, #recipients>> for #wrapper<#inner>
+        where
+            #inner: ::core::convert::From<#krate::PeerHandle<'c, N, #recipients>>,
+        {
+            fn from(handle: #krate::PeerHandle<'c, N, #recipients>) -> Self {
+                Self(::core::convert::From::from(handle))
+            }
+        }
+
+        #[automatically_derived]
+        impl<#inner: #module::HasHandle> ::core::fmt::Debug for #wrapper<#inner> {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                ::core::fmt::Debug::fmt(#inner::handle(&self.0), f)
+            }
+        }
+    }
+}
+
+/// Generates the type that the client of a node with modules wraps.
+fn module_clients(model: &Model, names: &Names) -> TokenStream {
+    let (Model { krate, self_ty, .. }, recipients) = (model, &names.recipients);
+    let innermost = quote!(#krate::__private::modules::Innermost<'c, #self_ty, #recipients>);
+
+    let modules: Vec<_> = model.modules().collect();
+    modules.into_iter().rfold(innermost, |inner, part| {
+        let (module, wrapper) = (&part.ty, parts::at_type(part, model, names.module_client()));
+        quote!(#module::#wrapper<#inner>)
+    })
+}
+
+/// Generates the `Deref` from a client to the one that it wraps.
+fn dereference(
+    generics: &Generics,
+    client: &TokenStream,
+    wrapped: &TokenStream,
+    model: &Model,
+) -> TokenStream {
+    let ((impl_generics, _, where_clause), allow_lints) = (generics.split_for_impl(), allow_lints(model));
+    let krate = &model.krate;
+
+    quote! {
+        #[automatically_derived]
+        #allow_lints
+        impl #impl_generics ::core::ops::Deref for #client #where_clause {
+            type Target = #wrapped;
+
+            fn deref(&self) -> &Self::Target {
+                #krate::__private::modules::Itself::itself(&self.0)
+            }
+        }
+    }
+}
+
+/// Returns the parameters of a client: a lifetime, those of the node, and the recipients.
+fn with_recipients(model: &Model, names: &Names) -> Generics {
+    let (krate, recipients) = (&model.krate, &names.recipients);
+    let mut generics = model.generics.clone();
+
+    generics.params.insert(0, parse_quote!('c));
+    generics.params.push(parse_quote!(#recipients: #krate::Recipients));
+    generics
 }
 
 /// Generates the trait by which the client of a node has the methods of a protocol's. `generics` are those of that client.
@@ -144,13 +279,14 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
     let attrs = quote!(#docs #cfg #deprecation);
     let signature = quote!(fn #method(&self, #(#params),*));
     let (message, ty) = (payload_of(message, model, names), payload::type_argument(model, names));
+    let handle = handle(model);
     let Some(reply) = reply else {
         let argument = ty.map(|ty| quote!(::<#ty>));
         if handler.is_reliable {
-            let body = quote!(self.0.send_reliably #argument (&#message));
+            let body = quote!(#handle.send_reliably #argument (&#message));
             return Method { attrs, signature: quote!(#signature -> #krate::Result<()>), body };
         }
-        return Method { attrs, signature, body: quote!(self.0.send #argument (&#message);) };
+        return Method { attrs, signature, body: quote!(#handle.send #argument (&#message);) };
     };
     let argument = ty.map(|ty| quote!(::<#ty, _, _, _>));
     let reply_wire = reply.wire.value();
@@ -171,7 +307,7 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
         handler.callee.typed_error.as_ref().map_or_else(|| quote!(Error), |own| quote!(CallError<#own>));
     let returned = quote!(#result, #krate::reply::#shape_ty, #krate::#error);
     let signature = quote!(#signature -> #recipients::Call<#returned>);
-    let body = quote!(#recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape));
+    let body = quote!(#recipients::call #argument (&#handle, &#message, #reply_wire, #krate::reply::#shape));
     Method { attrs, signature, body }
 }
 

@@ -1,19 +1,52 @@
 //! The enum of the events of timers and injectors.
 
-use proc_macro2::{Span, TokenStream};
+use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
 
-use super::{Names, allow_lints, docs_or, parts, relaxed_lints};
-use crate::model::{EventField, EventHandler, Model};
+use super::{Names, allow_lints, docs_or, parts, relaxed_lints, type_docs};
+use crate::model::{Block, EventField, EventHandler, Model};
 
-pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
-    let event = &names.event;
-    let (allow_lints, relaxed_lints) = (allow_lints(model), relaxed_lints(model));
+/// Generates the node's enum and its `Debug`, with the variants and the match arms that its modules add.
+pub(super) fn expand(
+    model: &Model,
+    names: &Names,
+    module_variants: &TokenStream,
+    module_arms: &TokenStream,
+) -> TokenStream {
+    let (event, relaxed_lints) = (&names.event, relaxed_lints(model));
     let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
-    let declarations = model.events.iter().map(declaration);
-    let arms = model.events.iter().map(|event| debug_arms(event, model, names));
-    let part_declarations = parts::event_variants(model, names);
-    let part_arms = parts::debug_arms(model, names);
+
+    let about = type_docs(&format!("The events of timers and injectors for `{}`.", model.name), model);
+    let part_variants = model.node_parts().map(|part| parts::event_variant_declaration(part, model, names));
+    let declaration = declaration(model, event, &quote!(#(#part_variants)* #module_variants));
+
+    let (arms, part_arms) = (debug_arms(model, names), parts::debug_arms(model, names));
+    let marker_arm = needs_marker(model).then(|| quote!(Self::__Parameters(never, _) => match *never {},));
+
+    quote! {
+        #about
+        #declaration
+
+        #[automatically_derived]
+        #relaxed_lints
+        impl #impl_generics ::core::fmt::Debug for #event #ty_generics #where_clause {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                match self {
+                    #arms
+                    #(#part_arms)*
+                    #module_arms
+                    #marker_arm
+                }
+            }
+        }
+    }
+}
+
+/// Generates an enum with a variant for each event of the block, followed by `further_variants`.
+pub(super) fn declaration(model: &Model, name: &Ident, further_variants: &TokenStream) -> TokenStream {
+    let (impl_generics, _, where_clause) = model.generics.split_for_impl();
+    let (allow_lints, variants) = (allow_lints(model), model.events.iter().map(variant));
+
     let types = model.generics.type_params().map(|ty| &ty.ident);
     let marker = needs_marker(model).then(|| {
         quote! {
@@ -21,27 +54,13 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> (#(#types,)*)>),
         }
     });
-    let marker_arm = marker.is_some().then(|| quote!(Self::__Parameters(never, _) => match *never {},));
-    let about = super::type_docs(&format!("The events of timers and injectors for `{}`.", model.name), model);
-    quote! {
-        #about
-        #allow_lints
-        pub enum #event #impl_generics #where_clause {
-            #(#declarations)*
-            #(#part_declarations)*
-            #marker
-        }
 
-        #[automatically_derived]
-        #relaxed_lints
-        impl #impl_generics ::core::fmt::Debug for #event #ty_generics #where_clause {
-            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
-                match self {
-                    #(#arms)*
-                    #(#part_arms)*
-                    #marker_arm
-                }
-            }
+    quote! {
+        #allow_lints
+        pub enum #name #impl_generics #where_clause {
+            #(#variants)*
+            #further_variants
+            #marker
         }
     }
 }
@@ -50,14 +69,34 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
 /// because there may be no other (a match on a reference to an empty enum needs an arm).
 pub(super) fn needs_marker(model: &Model) -> bool {
     model.generics.type_params().next().is_some()
-        || (model.parts.is_empty() && model.events.iter().all(|event| event.callee.cfg.is_some()))
+        || (model.node_parts().next().is_none()
+            && model.events.iter().all(|event| event.callee.cfg.is_some()))
+}
+
+/// Generates the arms of `Debug` for the events of the block.
+pub(super) fn debug_arms(model: &Model, names: &Names) -> TokenStream {
+    model.events.iter().map(|event| debug_arms_of(event, model, names)).collect()
+}
+
+/// Generates the doc comment and the `cfg` of an event's variant.
+pub(super) fn variant_attributes(event: &EventHandler) -> TokenStream {
+    let what = if event.every.is_some() { "timer" } else { "event" };
+    let docs = docs_or(&event.callee.docs, &format!("The {what} `{}`.", event.callee.method));
+    let cfg = &event.callee.cfg;
+
+    quote!(#docs #cfg)
+}
+
+pub(super) fn field_docs(EventField { ident, docs, .. }: &EventField) -> TokenStream {
+    docs_or(docs, &format!("The parameter `{ident}`."))
 }
 
 /// Generates the arms of `Debug` for an event. It has its fields only with the flag `-`, for the model checker.
-fn debug_arms(event: &EventHandler, model: &Model, names: &Names) -> TokenStream {
+fn debug_arms_of(event: &EventHandler, model: &Model, names: &Names) -> TokenStream {
     let (krate, hasher) = (&model.krate, &names.hasher);
     let (cfg, variant) = (&event.callee.cfg, &event.variant);
-    let name = variant.to_string();
+    let (name, enum_) = (variant.to_string(), &names.event);
+    let enum_ = if model.block == Block::Node { quote!(Self) } else { quote!(#enum_) };
 
     let fields = event.fields.iter().map(|field| &field.ident);
     let local = |index| format_ident!("field_{index}", span = Span::mixed_site());
@@ -66,7 +105,7 @@ fn debug_arms(event: &EventHandler, model: &Model, names: &Names) -> TokenStream
     let with_fields = (!locals.is_empty()).then(|| {
         quote! {
             #cfg
-            Self::#variant { #(#fields: #locals),* } if f.sign_minus() => {
+            #enum_::#variant { #(#fields: #locals),* } if f.sign_minus() => {
                 use #krate::__private::{WithoutDebug as _, WithoutHash as _};
                 f.debug_tuple(#name)
                     #(.field(&#krate::__private::EventField::new(
@@ -77,17 +116,16 @@ fn debug_arms(event: &EventHandler, model: &Model, names: &Names) -> TokenStream
             }
         }
     });
-    quote!(#with_fields #cfg Self::#variant { .. } => f.write_str(#name),)
+    quote!(#with_fields #cfg #enum_::#variant { .. } => f.write_str(#name),)
 }
 
-fn declaration(event: &EventHandler) -> TokenStream {
-    let (cfg, variant) = (&event.callee.cfg, &event.variant);
-    let what = if event.every.is_some() { "timer" } else { "event" };
-    let docs = docs_or(&event.callee.docs, &format!("The {what} `{}`.", event.callee.method));
-    let fields = event.fields.iter().map(|EventField { ident, ty, docs }| {
-        let doc = docs_or(docs, &format!("The parameter `{ident}`."));
-        quote!(#doc #ident: #ty,)
+fn variant(event: &EventHandler) -> TokenStream {
+    let (attributes, variant) = (variant_attributes(event), &event.variant);
+    let fields = event.fields.iter().map(|field| {
+        let (docs, EventField { ident, ty, .. }) = (field_docs(field), field);
+        quote!(#docs #ident: #ty,)
     });
+
     let body = (!event.fields.is_empty()).then(|| quote!({ #(#fields)* }));
-    quote!(#docs #cfg #variant #body,)
+    quote!(#attributes #variant #body,)
 }

@@ -4,7 +4,7 @@ use proc_macro2::{Ident, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
 
-use super::{Names, parts::at_type};
+use super::{Names, modules::link, parts::at_type};
 use crate::model::{Gossip, Model, Part};
 
 /// Generates the method that gives each field its options, once `#[init]` has made the node.
@@ -99,8 +99,11 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
 
 /// Generates the function that makes an event from deltas, in an `Option`.
 fn on_change(method: Option<&Ident>, model: &Model, names: &Names) -> TokenStream {
-    let event = model.events.iter().find(|event| Some(&event.callee.method) == method);
-    let Some(event) = event else { return quote!(::core::option::Option::None) };
+    let Some(method) = method else { return quote!(::core::option::Option::None) };
+    let Some(event) = model.event(method) else {
+        let constructor = link::constructor(method);
+        return quote!(::core::option::Option::Some(Self::#constructor));
+    };
 
     let (events, variant, deltas) = (&names.event, &event.variant, &event.fields[0].ident);
     quote!(::core::option::Option::Some(|#deltas| #events::#variant { #deltas }))

@@ -1,20 +1,22 @@
 //! Code that does nothing, but lets rustc report mistakes that the macro cannot see.
 
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts, relocated};
 use crate::{
-    model::{Block, Handler, Model, PartKind},
+    model::{Block, Handler, Model},
     syntax::Impl,
 };
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let of_block = match model.block {
-        Block::Node => [only_block(model), listed_blocks(model, names), atomic(model)].into_iter().collect(),
-        Block::Handlers => [unless_listed(model, names), unless_shared(model, names)].into_iter().collect(),
+        Block::Node => {
+            [only_block(model), unshared_modules(model, names), atomic(model)].into_iter().collect()
+        }
+        Block::Handlers => unless_shared(model, names),
         Block::Protocol => TokenStream::new(),
     };
 
@@ -151,29 +153,6 @@ fn atomic(model: &Model) -> TokenStream {
     }
 }
 
-/// Generates a constant that is dead code unless the node lists this block.
-fn unless_listed(model: &Model, names: &Names) -> TokenStream {
-    let (handlers, relaxed) = (&names.handlers, &model.relaxed_lints.of_block);
-    let relaxed = (!relaxed.is_empty()).then(|| quote!(#[allow(#(#relaxed),*)]));
-    let reason = format!(
-        "these handlers never run: add their module to the node, as in `#[maelstrom::node(handlers(module))] impl {}`",
-        model.name
-    );
-
-    // rustc shows no lint at the tokens of a macro.
-    let span = model.name.span();
-    let listed = listed(span);
-    let constant = quote_spanned!(span=> pub(crate) const #listed: () = (););
-
-    quote! {
-        #[warn(dead_code, reason = #reason)]
-        impl #handlers {
-            #relaxed
-            #constant
-        }
-    }
-}
-
 /// Generates a constant that a node uses if it is not shared. If this block shares it, the constant fails at the handler that does.
 fn unless_shared(model: &Model, names: &Names) -> TokenStream {
     let (handlers, allow_lints) = (&names.handlers, allow_lints(model));
@@ -192,23 +171,9 @@ fn unless_shared(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates a use of the constants of each block that the node lists.
-fn listed_blocks(model: &Model, names: &Names) -> TokenStream {
-    let blocks = model.parts.iter().filter(|part| part.kind == PartKind::Module);
-
-    let uses = blocks.map(|part| {
-        let (block, listed) = (parts::block_ty(part, model, names), listed(Span::call_site()));
-        let unshared = (!model.is_shared()).then(|| quote!(const _: () = <#block>::DOES_NOT_SHARE_THE_NODE;));
-
-        quote! {
-            #[allow(dead_code)]
-            const _: () = <#block>::#listed;
-            #unshared
-        }
-    });
-    uses.collect()
-}
-
-fn listed(span: Span) -> Ident {
-    Ident::new("ADD_THIS_MODULE_TO_HANDLERS_OF_THE_NODE", span)
+/// Generates a use of that constant of each module, unless the node is shared.
+fn unshared_modules(model: &Model, names: &Names) -> TokenStream {
+    let blocks =
+        model.modules().filter(|_| !model.is_shared()).map(|part| parts::block_ty(part, model, names));
+    quote!(#(const _: () = <#blocks>::DOES_NOT_SHARE_THE_NODE;)*)
 }

@@ -15,6 +15,7 @@ mod guards;
 mod hooks;
 mod implementation;
 mod invariants;
+mod modules;
 mod node;
 mod parameters;
 mod parts;
@@ -28,6 +29,7 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Attribute;
 
 use self::editor::navigation;
+pub(crate) use self::modules::link::expand as link_modules;
 use crate::{
     conditions,
     errors::Errors,
@@ -89,9 +91,11 @@ fn impl_block(
     arguments.take_derives(&mut block.header.attrs, errors);
     let model = parse::model(&block, arguments, errors);
     let unfinished = guards::unfinished(&block);
-    parse::clean(&mut block);
 
-    let mut tokens = block.into_tokens();
+    let mut cleaned = block.clone();
+    parse::clean(&mut cleaned);
+    let mut tokens = cleaned.into_tokens();
+
     if let Some(model) = model {
         let names = Names::new(&model, &item);
 
@@ -100,8 +104,11 @@ fn impl_block(
         tokens.extend(node::expand(&model, &names));
 
         tokens.extend(deserialize::expand(&model, &names));
-        tokens.extend(events::expand(&model, &names));
-        tokens.extend(durable::event_constructors(&model, &names));
+        tokens.extend(match model.block {
+            Block::Handlers => modules::block::expand(&model, &names),
+            _ if model.has_modules() => modules::link::invocation(&model, &names, options, &block),
+            _ => events::expand(&model, &names, &TokenStream::new(), &TokenStream::new()),
+        });
         tokens.extend(client::expand(&model, &names));
         tokens.extend(guards::expand(&model, &names));
 
@@ -165,7 +172,10 @@ fn not_an_impl(item: &TokenStream) -> Option<syn::Error> {
 /// The names of generated items, and names that do not conflict with the user's.
 struct Names {
     payload: Ident,
+    /// The type of the block's events in generated code. In a module, it is a hidden alias.
     event: Ident,
+    /// The name by which users know that type.
+    public_event: Ident,
     client: Ident,
     /// A type for the path of another block of handlers.
     handlers: Ident,
@@ -197,11 +207,14 @@ impl Names {
                 .unwrap_or_else(|| format_ident!("{}{suffix}", model.name, span = Span::call_site()))
         };
         let local = |name| Ident::new(name, Span::mixed_site());
-        Self {
+        let (public_event, handlers) = (generated(event, "Event"), generated(handlers, "Handlers"));
+
+        let mut names = Self {
             payload: generated(payload, "Payload"),
-            event: generated(event, "Event"),
+            event: public_event.clone(),
+            public_event,
             client: generated(client, "Client"),
-            handlers: generated(handlers, "Handlers"),
+            handlers,
             state: local("state"),
             node: local("node"),
             ctx: local("ctx"),
@@ -217,7 +230,21 @@ impl Names {
             returned: local("returned"),
             recipients: unused_name("To", block),
             format: unused_name("S", block),
+        };
+        if model.block == Block::Handlers {
+            names.event = names.module_event();
         }
+        names
+    }
+
+    /// Returns the name that each of the node's modules has for the struct with its client's methods.
+    fn module_client(&self) -> Ident {
+        format_ident!("{}Client", self.handlers, span = Span::call_site())
+    }
+
+    /// Returns the name that each of the node's modules has for the type of its events.
+    fn module_event(&self) -> Ident {
+        format_ident!("__{}Event", self.handlers, span = Span::call_site())
     }
 }
 

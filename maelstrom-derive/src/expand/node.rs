@@ -44,7 +44,12 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let reader = parameters::reader(model, names);
     let listed = protocols::listed(model);
     let (timers, receive) = (timers(model, names), receive(model, names));
-    let (handle_event, event_name) = (handle_event(model, names), event_name(model, names));
+    let (event_ty, event_functions) = if model.block == Block::Handlers && model.events.is_empty() {
+        (quote!(<Self as #krate::Node>::Event), None)
+    } else {
+        let functions = [handle_event(model, names), event_name(model, names), format_event(model, names)];
+        (quote!(#event #ty_generics), Some(TokenStream::from_iter(functions)))
+    };
     let shutdown = model.shutdown.as_ref().map(|callee| hooks::shutdown(callee, model, names));
     let status = model.status.as_ref().map(|status| hooks::status(status, model));
     quote! {
@@ -52,7 +57,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         #allow_lints
         impl #impl_generics #krate::#trait_ for #self_ty #where_clause {
             type State = #state_ty;
-            type Event = #event #ty_generics;
+            type Event = #event_ty;
             type Client<'c, #recipients: #krate::Recipients> = #client<'c, #(#arguments,)* #recipients>;
 
             fn receive(
@@ -63,8 +68,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
                 #receive
             }
 
-            #handle_event
-            #event_name
+            #event_functions
 
             const MESSAGES: &'static #krate::__private::Messages = #messages;
 
@@ -205,8 +209,8 @@ fn handle_event(model: &Model, names: &Names) -> TokenStream {
     let state_ty = state_ty(model);
     let arms = model.events.iter().map(|handler| event_arm(handler, model, names));
     let part_arms = parts::event_arms(model, names);
-    let marker =
-        events::needs_marker(model).then(|| quote!(#event::__Parameters(never, _) => match never {},));
+    let last_arm =
+        last_arm(model, names, &quote!(never), &quote!(Self::__handle_module_event(#state, #ctx, event)));
     quote! {
         fn event(
             #state: &mut #state_ty,
@@ -216,7 +220,7 @@ fn handle_event(model: &Model, names: &Names) -> TokenStream {
             match event {
                 #(#arms)*
                 #(#part_arms)*
-                #marker
+                #last_arm
             }
         }
     }
@@ -254,16 +258,52 @@ fn event_name(model: &Model, names: &Names) -> TokenStream {
         quote!(#cfg #event::#variant { .. } => #krate::__private::EventName::#name(#spelling, #method),)
     });
     let part_arms = parts::name_arms(model, names);
-    let marker =
-        events::needs_marker(model).then(|| quote!(#event::__Parameters(never, _) => match *never {},));
+    let last_arm = last_arm(model, names, &quote!(*never), &quote!(Self::__name_module_event(event)));
 
     quote! {
         fn __event_name(event: &#event #ty_generics) -> #krate::__private::EventName {
             match event {
                 #(#arms)*
                 #(#part_arms)*
-                #marker
+                #last_arm
             }
         }
+    }
+}
+
+/// Generates the function with which the `Debug` of the node's enum formats an event of a module.
+fn format_event(model: &Model, names: &Names) -> TokenStream {
+    if model.block != Block::Handlers {
+        return TokenStream::new();
+    }
+    let (event, (_, ty_generics, _)) = (&names.event, model.generics.split_for_impl());
+    let arms = events::debug_arms(model, names);
+
+    quote! {
+        fn fmt_event(event: &#event #ty_generics, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+            match event {
+                #arms
+                #[allow(unreachable_patterns)]
+                _ => ::core::unreachable!(),
+            }
+        }
+    }
+}
+
+/// Generates the arm for the variants that are no events of this block or of its parts. `never` is the value in the marker variant.
+fn last_arm(
+    model: &Model,
+    names: &Names,
+    never: &TokenStream,
+    of_modules: &TokenStream,
+) -> Option<TokenStream> {
+    let event = &names.event;
+
+    if model.block == Block::Handlers {
+        Some(quote!(#[allow(unreachable_patterns)] _ => ::core::unreachable!(),))
+    } else if model.has_modules() {
+        Some(quote!(#[allow(unreachable_patterns)] event => #of_modules,))
+    } else {
+        events::needs_marker(model).then(|| quote!(#event::__Parameters(never, _) => match #never {},))
     }
 }

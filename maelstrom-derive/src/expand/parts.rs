@@ -4,7 +4,10 @@ use proc_macro2::{Ident, Literal, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{ext::IdentExt, spanned::Spanned};
 
-use super::{Names, declared, doc, gossip, protocols, relaxed_lints, relocated, sharing_span, state_ty};
+use super::{
+    Names, client, declared, doc, gossip, modules::link, protocols, relaxed_lints, relocated, sharing_span,
+    state_ty,
+};
 use crate::model::{Model, Part, PartKind};
 
 /// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
@@ -98,7 +101,7 @@ fn local_event(part: &Part, model: &Model) -> Ident {
 }
 
 /// Generates the call of the function for a part. `node` is a reference to the node.
-fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
+pub(super) fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
     let accessor = accessor(part, model);
     at_type(part, model, quote!(Self::#accessor(#node)))
 }
@@ -137,8 +140,8 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
                 quote!(#krate::Part::bind::<Self>(#field, #event))
             }
             PartKind::Module => {
-                let block = block_ty(part, model, names);
-                quote!(#krate::__private::BoundPart::handlers::<#block>(#event))
+                let (block, conversion) = (block_ty(part, model, names), link::conversion(part));
+                quote!(#krate::__private::BoundPart::handlers::<#block>(Self::#conversion))
             }
         }
     });
@@ -231,7 +234,7 @@ fn receive(model: &Model, names: &Names) -> TokenStream {
 
 /// Generates the match arms that pass events to their parts.
 pub(super) fn event_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
-    model.parts.iter().map(|part| {
+    model.node_parts().map(|part| {
         let (event, variant) = (local_event(part, model), event_variant(part, model, names));
         let call = call(part, model, names, "event", &event);
         quote!(#variant(#event) => #call,)
@@ -240,43 +243,60 @@ pub(super) fn event_arms(model: &Model, names: &Names) -> impl Iterator<Item = T
 
 /// Generates the match arms that name the events of parts.
 pub(super) fn name_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
-    model.parts.iter().map(|part| {
+    model.node_parts().map(|part| {
         let (event, variant) = (local_event(part, model), event_variant(part, model, names));
-        let inner_name = item(part, model, names, "__event_name");
-        let (spelling, field) = (part.variant.to_string(), part.field.unraw().to_string());
-
-        quote!(#variant(#event) => #inner_name(#event).in_part(#spelling, #field),)
+        let name = event_name(part, model, names, &event);
+        quote!(#variant(#event) => #name,)
     })
 }
 
-/// Generates the match arms that format events.
+/// Generates the `EventName` of an event of a part or a module.
+pub(super) fn event_name(part: &Part, model: &Model, names: &Names, event: &impl ToTokens) -> TokenStream {
+    let inner_name = item(part, model, names, "__event_name");
+    let (spelling, field) = (part.variant.to_string(), part.field.unraw().to_string());
+
+    quote!(#inner_name(#event).in_part(#spelling, #field))
+}
+
+/// Generates the match arms that format the events of parts.
 pub(super) fn debug_arms(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
-    model.parts.iter().map(|part| {
+    model.node_parts().map(|part| {
         let (name, event, variant) =
             (part.variant.to_string(), local_event(part, model), event_variant(part, model, names));
         quote!(#variant(#event) => f.debug_tuple(#name).field(#event).finish(),)
     })
 }
 
-pub(super) fn event_variants(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
-    model.parts.iter().map(|part| {
-        let (variant, event) = (&part.variant, item(part, model, names, "Event"));
-        let doc = doc(&format!("An event of the part `{}`.", part.field));
-        quote!(#doc #variant(#event),)
-    })
+/// Generates the variant that wraps the events of a part or a module.
+pub(super) fn event_variant_declaration(part: &Part, model: &Model, names: &Names) -> TokenStream {
+    let (variant, event) = (&part.variant, item(part, model, names, "Event"));
+    let doc = doc(&format!("An event of the {} `{}`.", part.noun(), part.field));
+    quote!(#doc #variant(#event),)
 }
 
 /// Generates the client's methods that return the clients of parts.
 pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     let recipients = &names.recipients;
     written(model).map(move |part| {
+        let handle = client::handle(model);
         let (client, Part { field, ty, prefix, .. }) = (item(part, model, names, "Client"), part);
-        let doc = doc(&format!("Returns the client of the part `{field}`."));
+        let doc = doc(&format!("Returns the client of the {} `{field}`.", part.noun()));
         let client = quote_spanned!(type_span(part, model)=> #client<'c, #recipients>);
         let node = if part.kind == PartKind::Node { ty } else { &model.self_ty };
+
+        // This method hides a handler of the same name, whose call would otherwise compile and send nothing.
+        let must_use = (part.kind == PartKind::Module).then(|| {
+            let reason = format!(
+                "this is the client of the module `{field}`, and sends nothing. To call a handler `{field}`, rename that module, or \
+                 write `.{field}().{field}(…)`"
+            );
+            quote!(#[must_use = #reason])
+        });
+
         quote! {
             #doc
-            pub fn #field(&self) -> #client { ::core::convert::From::from(self.0.part::<#node>(#prefix)) }
+            #must_use
+            pub fn #field(&self) -> #client { ::core::convert::From::from(#handle.part::<#node>(#prefix)) }
         }
     })
 }

@@ -4,7 +4,7 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::{Generics, spanned::Spanned};
 
-use super::{Names, allow_lints, declared, doc, relocated};
+use super::{Names, allow_lints, client, declared, doc, relocated};
 use crate::model::{ListedProtocol, Model};
 
 /// Generates what lets an implementation of each protocol compile.
@@ -51,12 +51,12 @@ pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = Toke
     model.protocols.iter().map(move |protocol| {
         let ListedProtocol { name, path } = protocol;
         let doc = doc(&format!("Returns the client of the protocol `{name}`."));
-        let receiver = declares(protocol, model, &quote!(Receiver));
+        let (receiver, handle) = (declares(protocol, model, &quote!(Receiver)), client::handle(model));
 
         quote! {
             #doc
             pub fn #name(&self) -> <dyn #path as #krate::Protocol>::Client<'c, #recipients> {
-                ::core::convert::From::from(self.0.part::<#receiver>(""))
+                ::core::convert::From::from(#handle.part::<#receiver>(""))
             }
         }
     })

@@ -12,7 +12,7 @@ use syn::{
 use crate::{
     annotation::{Options, duration, set},
     errors::Errors,
-    model::{Gossip, Model, Part, PartKind},
+    model::{Gossip, Part, PartKind},
     names,
 };
 
@@ -54,27 +54,6 @@ pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part>
     // It gets the path of the crate once all arguments are known.
     let ty = syn::parse_quote!(());
     Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: Some(gossip), is_extended: false })
-}
-
-/// Reports an `on_change` that names no event with one parameter, and forgets it.
-pub(super) fn check_on_change(model: &Model, part: &mut Part, errors: &mut Errors) {
-    let Some(gossip) = &mut part.gossip else { return };
-    let Some(method) = &gossip.on_change else { return };
-
-    let event = model.events.iter().find(|event| event.callee.method == *method);
-    if event.is_some_and(|event| event.fields.len() == 1) {
-        return;
-    }
-
-    // An invalid event has its own error.
-    if event.is_none_or(|event| event.is_valid) {
-        let signature = format!("#[event] fn {method}(&mut self, deltas: Vec<…>)");
-        errors.add(
-            method,
-            format_args!("`on_change` needs an event with one parameter in this block: `{signature}`"),
-        );
-    }
-    gossip.on_change = None;
 }
 
 fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mut Errors) -> Result<()> {

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     annotation,
+    case::RenameAll,
     errors::Errors,
     model::{Callee, Implementation, Implemented, Model},
     owned_type::format_type,
@@ -34,7 +35,7 @@ pub(crate) fn implementation(
             "move `deny_unknown_fields` to `#[maelstrom::node(…)]` or `#[maelstrom::protocol(…)]`",
         );
     }
-    if let Some((word, _)) = &arguments.rename_all {
+    if let Some(RenameAll { word, .. }) = &arguments.rename_all {
         errors.add(word, "the protocol names its fields: move `rename_all` to `#[maelstrom::protocol(…)]`");
     }
 

@@ -76,6 +76,15 @@ impl Impl {
         method.attrs.iter().find_map(annotation::name).or(self.header.trait_.as_ref().map(|_| "rpc"))
     }
 
+    /// Returns the block with only its annotated methods, whose bodies are empty.
+    pub(crate) fn signatures(&self) -> TokenStream {
+        let methods = self.methods().filter(|method| self.annotation_of(method).is_some()).map(|method| {
+            let body = Group::new(Delimiter::Brace, TokenStream::new()).into();
+            Item::Method(Box::new(Method { body, ..method.clone() }))
+        });
+        Self { start: self.start, header: self.header.clone(), items: methods.collect() }.into_tokens()
+    }
+
     pub(crate) fn into_tokens(mut self) -> TokenStream {
         let tokens = |item: Item| match item {
             Item::Method(method) => {

@@ -7,6 +7,7 @@ mod errors;
 mod extensions;
 mod field_options;
 mod invariants;
+mod modules;
 mod optional_references;
 mod ordinary_rust;
 mod overrides;

@@ -6,7 +6,7 @@ use syn::{Path, Signature};
 
 use crate::{
     expand::Names,
-    model::{Implementation, Model, PartKind},
+    model::{Implementation, Model},
     syntax::{Impl, Item, Method},
 };
 
@@ -75,7 +75,7 @@ fn replaceable(keywords: &TokenStream, name: &Ident) -> TokenStream {
 
 /// Generates a reference to each event's variant, in the spelling of its method. An editor follows no token with another spelling.
 pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
-    let event = &names.event;
+    let event = &names.public_event;
 
     let references = model.events.iter().map(|handler| {
         let (cfg, method) = (&handler.callee.cfg, &handler.callee.method);
@@ -99,15 +99,12 @@ pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
 
 /// Generates a reference for each name in an option that the macro resolves itself, and so does not repeat.
 pub(in crate::expand) fn options(model: &Model) -> Option<TokenStream> {
-    let on_due = model.durable.iter().filter_map(|field| field.on_due.as_ref());
-    let on_change = model.parts.iter().filter_map(|part| part.gossip.as_ref()?.on_change.as_ref());
-    let events = on_due.chain(on_change).filter_map(|method| {
+    let events = model.event_options().filter_map(|(_, method)| {
         let cfg = &model.event(method)?.callee.cfg;
         Some(quote!(#cfg let _ = Self::#method;))
     });
 
-    let is_field =
-        |name: &&Ident| model.parts.iter().any(|part| part.kind == PartKind::Node && part.field == **name);
+    let is_field = |name: &&Ident| model.node_parts().any(|part| part.field == **name);
     let fields = model.peers_only.listed.iter().filter(is_field).map(|field| quote!(let _ = &self.#field;));
 
     let references: TokenStream = events.chain(fields).collect();

@@ -216,11 +216,6 @@ pub fn lend_shared_timers<K, E>(
     field.lend(work)
 }
 
-/// Makes an event of the node from the `Option` of a module's event, if `variant` belongs to that module.
-pub fn from_module<M: 'static, E>(event: &mut dyn Any, variant: fn(M) -> E) -> Option<E> {
-    event.downcast_mut().and_then(Option::take).map(variant)
-}
-
 fn borrow_field<F>(field: &RefCell<F>) -> Result<RefMut<'_, F>> {
     field
         .try_borrow_mut()

@@ -1,5 +1,7 @@
 //! Handlers of a node that are in other blocks than that of `#[maelstrom::node]`.
 
+use std::fmt;
+
 use super::{Messages, NodeState};
 use crate::{
     base::{error::Result, wire::RawMessage},
@@ -17,6 +19,7 @@ use crate::{
 pub trait Handlers<B>: Node {
     /// [`Node::State`], or another type if only this or only the other block has `async` handlers with `&self`.
     type State: NodeState<Self>;
+    /// [`Node::Event`], unless the node keeps this block's events in a separate enum.
     type Event: 'static;
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
     const MESSAGES: &'static Messages;
@@ -35,13 +38,22 @@ pub trait Handlers<B>: Node {
         message: &RawMessage<'_>,
     ) -> Result<()>;
 
+    /// Handles an event. A block without events keeps the defaults of this function and the next two.
     fn event(
-        state: &mut <Self as Handlers<B>>::State,
-        ctx: &Context<Self>,
-        event: <Self as Handlers<B>>::Event,
-    ) -> Result<()>;
+        _: &mut <Self as Handlers<B>>::State,
+        _: &Context<Self>,
+        _: <Self as Handlers<B>>::Event,
+    ) -> Result<()> {
+        unreachable!("the block has no events")
+    }
 
-    fn __event_name(event: &<Self as Handlers<B>>::Event) -> EventName;
+    fn __event_name(_: &<Self as Handlers<B>>::Event) -> EventName {
+        unreachable!("the block has no events")
+    }
+
+    fn fmt_event(_: &<Self as Handlers<B>>::Event, _: &mut fmt::Formatter<'_>) -> fmt::Result {
+        unreachable!("the block has no events")
+    }
 }
 
 /// The state of a node, which is the same for all its blocks of handlers.

@@ -6,6 +6,7 @@ mod kept;
 mod layout;
 mod listed;
 mod messages;
+pub(crate) mod modules;
 mod overrides;
 mod owner;
 mod ownerless;

@@ -16,9 +16,34 @@ struct Candidacy {
     last_log_term: Term,
 }
 
+#[maelstrom::handlers]
 impl<S: StateMachine, R: Rules> Raft<S, R> {
+    /// `RequestVote` (figure 2). The sender is the candidate. A node votes once per term, and only for a candidate
+    /// whose log is up to date (§5.4.1).
+    #[rpc(reply(term, vote_granted))]
+    fn request_vote(
+        &mut self,
+        ctx: &Context<Self>,
+        term: Term,
+        last_log_index: Index,
+        last_log_term: Term,
+    ) -> Result<(Term, bool)> {
+        self.observe(ctx, term)?;
+
+        let is_free = self.state.voted_for.as_ref().is_none_or(|candidate| candidate == ctx.sender());
+        let is_up_to_date = self.state.log.lets_lead(last_log_index, last_log_term);
+        let vote_granted = term == self.state.term && is_free && is_up_to_date;
+
+        if vote_granted {
+            self.state.vote(ctx, term, Some(ctx.sender().clone()))?;
+            self.reset_election_timer(ctx);
+        }
+        Ok((self.state.term, vote_granted))
+    }
+
     /// Starts an election: votes for this node in a new term, and requests votes from all others.
-    pub(super) async fn campaign(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
+    #[event]
+    async fn election_timeout(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
         let Candidacy { term, last_log_index, last_log_term } =
             node.with(|raft| raft.become_candidate(ctx))?;
 

@@ -1,8 +1,8 @@
 //! Raft: a log that is replicated on a majority of nodes, and a state machine that all of them run on it.
 //!
 //! Read this code next to D. Ongaro and J. Ousterhout, *In Search of an Understandable Consensus Algorithm (Extended
-//! Version)*, 2014. Sections and figures refer to that paper. Figure 2 is its summary: the two RPCs are handlers in
-//! this file, the state is in `state`, and the rules for servers are in `election` and `replication`. `log` has the log
+//! Version)*, 2014. Sections and figures refer to that paper. Figure 2 is its summary: the state is in `state`, and
+//! `election` and `replication` each have one of the two RPCs, with its timer and its rules for servers. `log` has the log
 //! matching of §5.3, `clients` the interaction with clients (§8), and `rules` five rules that are easy to get wrong.
 //!
 //! **Persistence.** Term, vote and log are in `ctx.storage()`. Messages are sent only after the data that their handler
@@ -73,7 +73,7 @@ pub struct Raft<S: StateMachine, R = Paper> {
     rules: PhantomData<fn() -> R>,
 }
 
-#[maelstrom::node(peers_only)]
+#[maelstrom::node(peers_only, handlers(election, replication))]
 impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Every node starts as a follower (§5.2), with its stored state.
     #[init]
@@ -82,60 +82,6 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
         let state = State::restore::<R>(&ctx.storage(), election_timer(ctx))?;
         Ok(Self { state, flushes: false, rules: PhantomData })
-    }
-
-    /// `RequestVote` (figure 2). The sender is the candidate. A node votes once per term, and only for a candidate
-    /// whose log is up to date (§5.4.1).
-    #[rpc(reply(term, vote_granted))]
-    fn request_vote(
-        &mut self,
-        ctx: &Context<Self>,
-        term: Term,
-        last_log_index: Index,
-        last_log_term: Term,
-    ) -> Result<(Term, bool)> {
-        self.observe(ctx, term)?;
-
-        let is_free = self.state.voted_for.as_ref().is_none_or(|candidate| candidate == ctx.sender());
-        let is_up_to_date = self.state.log.lets_lead(last_log_index, last_log_term);
-        let vote_granted = term == self.state.term && is_free && is_up_to_date;
-
-        if vote_granted {
-            self.state.vote(ctx, term, Some(ctx.sender().clone()))?;
-            self.reset_election_timer(ctx);
-        }
-        Ok((self.state.term, vote_granted))
-    }
-
-    /// `AppendEntries` (figure 2). The sender is the leader. The reply also contains the index from which this node
-    /// needs entries (end of §5.3).
-    #[rpc(reply(term, success, next_index))]
-    fn append_entries(
-        &mut self,
-        ctx: &Context<Self>,
-        term: Term,
-        prev_log_index: Index,
-        prev_log_term: Term,
-        entries: &[Entry<S::Command>],
-        leader_commit: Index,
-    ) -> Result<(Term, bool, Index)> {
-        self.observe(ctx, term)?;
-        if term < self.state.term {
-            return Ok((self.state.term, false, prev_log_index + 1));
-        }
-
-        // Also a candidate follows the leader of its term (§5.2).
-        self.state.role = Role::Follower { leader: Some(ctx.sender().clone()) };
-        self.reset_election_timer(ctx);
-
-        if let Some(next_index) = self.state.log.conflict(prev_log_index, prev_log_term) {
-            return Ok((term, false, next_index));
-        }
-
-        self.state.log.merge::<R>(&ctx.storage(), prev_log_index, entries)?;
-        let last_new = prev_log_index + entries.len();
-        self.state.commit(ctx, leader_commit.min(last_new));
-        Ok((term, true, last_new + 1))
     }
 
     /// Executes a command that another node has forwarded. If this node is not the leader, or no longer, returns error
@@ -153,16 +99,6 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             Self::propose(node, ctx, request).await
         };
         sizes::check_answer(answer, is_read_only)
-    }
-
-    #[event]
-    async fn election_timeout(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
-        Self::campaign(node, ctx).await
-    }
-
-    #[every(HEARTBEAT)]
-    fn heartbeat(&self, ctx: &Context<Self>) {
-        self.keep_up(ctx);
     }
 
     #[status]

@@ -1,11 +1,11 @@
-//! The leader's side of log replication (§5.3) and of commitment (§5.4.2).
+//! Log replication (§5.3) and commitment (§5.4.2).
 
 use std::time::Duration;
 
 use maelstrom::{Call, Context, Handle, NodeId, Result, reply};
 
 use super::{
-    ELECTION_TIMEOUT, HEARTBEAT, Index, Raft, Rules, StateMachine, Term,
+    ELECTION_TIMEOUT, Entry, HEARTBEAT, Index, Raft, Rules, StateMachine, Term,
     state::{Progress, Role},
 };
 
@@ -19,7 +19,39 @@ struct Exchange {
 /// The term, whether it succeeded, and the index from which the follower needs entries.
 type AppendEntriesOk = (Term, bool, Index);
 
+#[maelstrom::handlers]
 impl<S: StateMachine, R: Rules> Raft<S, R> {
+    /// `AppendEntries` (figure 2). The sender is the leader. The reply also contains the index from which this node
+    /// needs entries (end of §5.3).
+    #[rpc(reply(term, success, next_index))]
+    fn append_entries(
+        &mut self,
+        ctx: &Context<Self>,
+        term: Term,
+        prev_log_index: Index,
+        prev_log_term: Term,
+        entries: &[Entry<S::Command>],
+        leader_commit: Index,
+    ) -> Result<(Term, bool, Index)> {
+        self.observe(ctx, term)?;
+        if term < self.state.term {
+            return Ok((self.state.term, false, prev_log_index + 1));
+        }
+
+        // Also a candidate follows the leader of its term (§5.2).
+        self.state.role = Role::Follower { leader: Some(ctx.sender().clone()) };
+        self.reset_election_timer(ctx);
+
+        if let Some(next_index) = self.state.log.conflict(prev_log_index, prev_log_term) {
+            return Ok((term, false, next_index));
+        }
+
+        self.state.log.merge::<R>(&ctx.storage(), prev_log_index, entries)?;
+        let last_new = prev_log_index + entries.len();
+        self.state.commit(ctx, leader_commit.min(last_new));
+        Ok((term, true, last_new + 1))
+    }
+
     /// Sends a request to every follower for which `needs_one` holds.
     pub(super) fn replicate_to(&self, ctx: &Context<Self>, needs_one: impl Fn(&Progress) -> bool) {
         let Role::Leader(leadership) = &self.state.role else { return };
@@ -136,7 +168,8 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     }
 
     /// Sends heartbeats to followers without a recent request, so that they do not start elections (§5.2).
-    pub(super) fn keep_up(&self, ctx: &Context<Self>) {
+    #[every(HEARTBEAT)]
+    pub(super) fn heartbeat(&self, ctx: &Context<Self>) {
         let long_ago = ctx.now().saturating_sub(HEARTBEAT);
         self.replicate_to(ctx, |follower| follower.asked.is_none_or(|asked| asked <= long_ago));
     }

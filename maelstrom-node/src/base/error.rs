@@ -1,8 +1,11 @@
 //! Errors with Maelstrom's codes.
 
 use std::{
+    cmp::Ordering,
+    convert::Infallible,
     error::Error as StdError,
     fmt,
+    hash::{Hash, Hasher},
     sync::{Arc, OnceLock},
 };
 
@@ -20,8 +23,14 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 /// An error that a handler returns becomes the reply `{"type": "error", "code": …, "text": …}`, with the further fields
 /// beside these. If no reply is expected, as for timers and events, it is logged.
 ///
-/// `?` converts `std::io::Error`, `serde_json::Error`, `Box<dyn Error>` and, with the feature `anyhow`, `anyhow::Error`
-/// into code 13. For the last two, the text has the chain of causes, and a boxed `maelstrom::Error` keeps its code.
+/// `?` converts these errors into code 13:
+///
+/// - the standard library's common errors, such as `io::Error`, `ParseIntError`, `TryFromIntError` and `Utf8Error`;
+/// - `serde_json::Error`;
+/// - `Box<dyn Error>` and, with the feature `anyhow`, `anyhow::Error`. The text then has the chain of causes, and a boxed
+///   `maelstrom::Error` keeps its code.
+///
+/// Code 13 says that the operation may have happened. To reject a client's invalid input, write `.map_err(Error::malformed_request)?`.
 ///
 /// ```
 /// use maelstrom::{Error, ErrorCode};
@@ -44,6 +53,10 @@ struct Inner {
     complaint: Option<Arc<OnceLock<String>>>,
 }
 
+/// `i64`, as a projection. With a plain `i64` in [`ErrorCode::Other`], rustc would advise replacing the pattern `22` by
+/// `ErrorCode::Other(22)`, which matches no error.
+type Number = <i64 as ToOwned>::Owned;
+
 /// Defines the variants of [`ErrorCode`], and the constructor of an [`Error`] with each code.
 // Each text repeats its number, because an editor does not show a doc comment that `concat!` has made.
 macro_rules! error_codes {
@@ -52,12 +65,25 @@ macro_rules! error_codes {
         ///
         /// See "Errors" in [Maelstrom's protocol](https://github.com/jepsen-io/maelstrom/blob/main/doc/protocol.md).
         /// Codes below 1000 are Maelstrom's; a node's own start at 1000.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        ///
+        /// Codes are compared, ordered and hashed by their number, and can be compared with an integer. A `match` takes either
+        /// the variants, or the [`number`](Self::number).
+        ///
+        /// ```
+        /// use maelstrom::{Error, ErrorCode};
+        ///
+        /// let code = Error::precondition_failed("another node was faster").code();
+        /// assert_eq!(code, 22);
+        /// assert!(matches!(code, ErrorCode::PreconditionFailed));
+        /// assert!(matches!(code.number(), 20 | 22));
+        /// ```
+        #[derive(Clone, Copy, Debug)]
         #[non_exhaustive]
         pub enum ErrorCode {
             $(#[doc = $doc] $code,)+
-            /// Any other number.
-            Other(i64),
+            /// An `i64` that has no variant of its own. An [`Error`] with code 22 has the variant `PreconditionFailed`, so it equals
+            /// `Other(22)`, but does not match that pattern.
+            Other(Number),
         }
 
         impl ErrorCode {
@@ -71,7 +97,7 @@ macro_rules! error_codes {
 
             /// Returns Maelstrom's name for the code, or `"unknown"`.
             pub fn name(self) -> &'static str {
-                match self {
+                match self.normalized() {
                     $(Self::$code => $name,)+
                     Self::Other(_) => "unknown",
                 }
@@ -119,13 +145,64 @@ impl ErrorCode {
     /// Returns whether the operation certainly did not and will not happen. That is unknown after
     /// [`Timeout`](Self::Timeout), [`Crash`](Self::Crash) and codes that are not Maelstrom's.
     pub fn is_definite(self) -> bool {
-        !matches!(self, Self::Timeout | Self::Crash | Self::Other(_))
+        !matches!(self.normalized(), Self::Timeout | Self::Crash | Self::Other(_))
+    }
+
+    /// Returns the named variant for this number, if there is one.
+    fn normalized(self) -> Self {
+        self.number().into()
     }
 }
 
+impl PartialEq for ErrorCode {
+    fn eq(&self, other: &Self) -> bool {
+        self.number() == other.number()
+    }
+}
+
+impl Eq for ErrorCode {}
+
+impl PartialOrd for ErrorCode {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for ErrorCode {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.number().cmp(&other.number())
+    }
+}
+
+impl Hash for ErrorCode {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.number().hash(hasher);
+    }
+}
+
+/// Implements `==` between codes and integers, in both directions.
+macro_rules! compare_with {
+    ($($integer:ty),+) => {$(
+        impl PartialEq<$integer> for ErrorCode {
+            fn eq(&self, number: &$integer) -> bool {
+                self.number() == i64::from(*number)
+            }
+        }
+
+        impl PartialEq<ErrorCode> for $integer {
+            fn eq(&self, code: &ErrorCode) -> bool {
+                code == self
+            }
+        }
+    )+};
+}
+
+// The types of a literal, of `ErrorCode::number`, and of the code of `Error::custom`.
+compare_with!(i32, i64, u32);
+
 impl fmt::Display for ErrorCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
+        match self.normalized() {
             Self::Other(number) => write!(f, "error {number}"),
             named => write!(f, "{} ({})", named.name(), named.number()),
         }
@@ -136,7 +213,7 @@ impl Error {
     /// Returns an error with this code and text.
     pub fn new(code: ErrorCode, text: impl fmt::Display) -> Self {
         Self(Box::new(Inner {
-            code,
+            code: code.normalized(),
             text: text.to_string(),
             fields: Map::new(),
             source: None,
@@ -274,15 +351,49 @@ impl StdError for Error {
     }
 }
 
-impl From<std::io::Error> for Error {
-    fn from(source: std::io::Error) -> Self {
-        Self::with_source("I/O error", source)
-    }
+/// Passes to another macro the errors that `?` converts into code 13, each with the beginning of its text.
+macro_rules! with_source_errors {
+    ($consumer:ident) => {
+        $consumer! {
+            std::io::Error: "I/O error",
+            serde_json::Error: "JSON error",
+            std::array::TryFromSliceError: "conversion error",
+            std::char::CharTryFromError: "conversion error",
+            std::char::ParseCharError: "parse error",
+            std::char::TryFromCharError: "conversion error",
+            std::env::VarError: "environment error",
+            std::fmt::Error: "formatting error",
+            std::net::AddrParseError: "parse error",
+            std::num::ParseFloatError: "parse error",
+            std::num::ParseIntError: "parse error",
+            std::num::TryFromIntError: "conversion error",
+            std::str::ParseBoolError: "parse error",
+            std::str::Utf8Error: "encoding error",
+            std::string::FromUtf8Error: "encoding error",
+            std::string::FromUtf16Error: "encoding error",
+            std::time::SystemTimeError: "clock error",
+            std::time::TryFromFloatSecsError: "conversion error",
+        }
+    };
+}
+pub(crate) use with_source_errors;
+
+macro_rules! from_sources {
+    ($($source:ty: $what:literal,)+) => {$(
+        impl From<$source> for Error {
+            fn from(source: $source) -> Self {
+                Self::with_source($what, source)
+            }
+        }
+    )+};
 }
 
-impl From<serde_json::Error> for Error {
-    fn from(source: serde_json::Error) -> Self {
-        Self::with_source("JSON error", source)
+with_source_errors!(from_sources);
+
+/// For conversions that cannot fail for some types, such as `u64::try_from` of a `u32`.
+impl From<Infallible> for Error {
+    fn from(never: Infallible) -> Self {
+        match never {}
     }
 }
 

@@ -8,6 +8,7 @@ mod by_hand;
 mod cluster_startup;
 mod deferred_replies;
 mod detached;
+mod errors;
 mod event_names;
 mod handles;
 mod handshake;

@@ -20,7 +20,7 @@ impl Counter {
     }
 
     #[every(1s)]
-    async fn spread(&self, ctx: &Context<Self>) -> Result<(), std::num::ParseIntError> {
+    async fn spread(&self, ctx: &Context<Self>) -> Result<(), std::path::StripPrefixError> {
         ctx.log("spreading");
         Ok(())
     }

@@ -1,12 +1,12 @@
 //! [`CallError`], through which a handler's own error type reaches a typed caller.
 
-use std::{fmt, sync::Arc};
+use std::{convert::Infallible, fmt, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
     base::{
-        error::Error,
+        error::{Error, with_source_errors},
         wire::{Lossless, NodeId, invalid_value},
     },
     shared_state::Runtime,
@@ -110,7 +110,14 @@ macro_rules! from_other {
     )+};
 }
 
-from_other!(std::io::Error, serde_json::Error, futures_channel::oneshot::Canceled);
+macro_rules! from_sources {
+    ($($source:ty: $what:literal,)+) => {
+        from_other!($($source),+);
+    };
+}
+
+with_source_errors!(from_sources);
+from_other!(futures_channel::oneshot::Canceled);
 from_other!(
     Box<dyn std::error::Error>,
     Box<dyn std::error::Error + Send>,
@@ -121,6 +128,12 @@ from_other!(
     /// With the feature `anyhow`.
     anyhow::Error
 );
+
+impl<E> From<Infallible> for CallError<E> {
+    fn from(never: Infallible) -> Self {
+        match never {}
+    }
+}
 
 impl<E: Serialize + Into<Error>> From<CallError<E>> for Error {
     fn from(error: CallError<E>) -> Self {

@@ -4,6 +4,7 @@
 
 mod async_bounds;
 mod async_handlers;
+mod awaited_replies;
 mod by_hand;
 mod cluster_startup;
 mod deferred_replies;

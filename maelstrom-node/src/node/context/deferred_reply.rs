@@ -4,10 +4,17 @@ use std::{
     cell::Cell,
     fmt,
     hash::{Hash, Hasher},
+    pin::Pin,
     rc::Rc,
+    task::{Context, Poll, Waker},
 };
 
-use crate::base::error::Error;
+use crate::{
+    base::error::Error,
+    shared_state::{Runtime, observed::fingerprint::KeptValue},
+};
+
+const USED_AGAIN: &str = "a `Later` was awaited or returned after it had yielded its result";
 
 /// What a handler returns in place of a value that it does not know yet. Made by
 /// [`Context::later`](crate::Context::later).
@@ -40,10 +47,48 @@ use crate::base::error::Error;
 /// # assert_eq!(node.request(json!({"type": "join"})).unwrap()["color"], "black");
 /// # assert_eq!(node.reply(first).unwrap().unwrap()["color"], "white");
 /// ```
-#[must_use = "return it from the handler, so that the reply has a receiver"]
+///
+/// # Awaiting it
+///
+/// Awaiting a `Later<T>` yields a `Result<T>`, so one handler can reuse another's deferred reply. The error is the one that was passed
+/// to [`Reply::fail`], or `crash (13)` if the `Reply` was dropped. A `Later<Result<T, E>>` yields both layers, as `Result<Result<T, E>>`.
+/// The wait has no timeout, unless you add one with [`Context::within`](crate::Context::within).
+///
+/// ```
+/// # use maelstrom::{Context, Handle, Later, Reply, Result};
+/// #[derive(Default)]
+/// struct Log { uncommitted: Vec<Reply<u64>> }
+///
+/// #[maelstrom::node]
+/// impl Log {
+///     #[rpc(reply(index))]
+///     fn append(&mut self, ctx: &Context<Self>) -> Later<u64> {
+///         let (reply, later) = ctx.later();
+///         self.uncommitted.push(reply);
+///         later
+///     }
+///
+///     #[rpc(reply(receipt))]
+///     async fn order(node: &Handle<Self>, ctx: &Context<Self>) -> Result<String> {
+///         let index = node.with(|log| log.append(ctx)).await?;
+///         Ok(format!("order-{index}"))
+///     }
+///
+///     #[rpc]
+///     fn commit(&mut self, index: u64) {
+///         self.uncommitted.remove(0).send(index);
+///     }
+/// }
+/// # use maelstrom::testing::{TestNode, json};
+/// # let mut node = TestNode::<Log>::new("n1", ["n1"]);
+/// # let order = node.start_request("c2", json!({"type": "order"}));
+/// # node.request(json!({"type": "commit", "index": 7})).unwrap();
+/// # assert_eq!(node.reply(order).unwrap().unwrap()["receipt"], "order-7");
+/// ```
+#[must_use = "return it from the handler or await it, so that the reply has a receiver"]
 pub struct Later<T>(Rc<Slot<T>>);
 
-/// Completes a [`Later`]. If it is dropped before it has sent a value or an error, the sender of the request receives `crash (13)`.
+/// Completes a [`Later`]. If it is dropped before it has sent a value or an error, the result is `crash (13)`.
 ///
 /// A `Reply` cannot move to another thread. Keep it in the node, and let the thread [inject](crate::Injector) an event.
 ///
@@ -59,28 +104,68 @@ pub struct Later<T>(Rc<Slot<T>>);
 #[must_use = "if it is dropped, the reply is error 13"]
 pub struct Reply<T>(Option<Rc<Slot<T>>>);
 
-/// What one side leaves for the other.
-type Slot<T> = Cell<Option<State<T>>>;
+/// What the two sides share.
+struct Slot<T> {
+    runtime: Rc<Runtime>,
+    /// Distinguishes this pair from others, for fingerprints.
+    origin: u64,
+    state: Cell<State<T>>,
+}
+
 type SendReply<T> = Box<dyn FnOnce(Result<T, Error>)>;
 
 enum State<T> {
-    /// Completed before the handler returned.
-    Completed(Result<T, Error>),
-    /// The handler has returned, in the step with this name.
+    /// The result is not known yet. The waker is that of the handler or task that awaits the `Later`.
+    Pending(Option<Waker>),
+    /// The result is known, and the `Later` has not taken it yet.
+    Completed(Completion<T>),
+    /// The handler has returned the `Later`, in the step with this name.
     Attached { send: SendReply<T>, step: u64 },
+    /// The result has been passed on.
+    Taken,
 }
 
-pub(super) fn pair<T>() -> (Reply<T>, Later<T>) {
-    let slot = Rc::new(Cell::new(None));
+struct Completion<T> {
+    result: Result<T, Error>,
+    /// Stands for the result in fingerprints.
+    kept: Option<KeptValue>,
+    /// In an atomic node, whether the transaction that has completed the `Reply` was undone.
+    is_undone: Option<Rc<Cell<bool>>>,
+}
+
+pub(super) fn pair<T>(runtime: &Rc<Runtime>) -> (Reply<T>, Later<T>) {
+    let origin = runtime.fingerprints().map_or(0, |fingerprints| fingerprints.name_reply());
+    let slot = Rc::new(Slot { runtime: Rc::clone(runtime), origin, state: Cell::new(State::Pending(None)) });
     (Reply(Some(Rc::clone(&slot))), Later(slot))
 }
 
 impl<T> Later<T> {
     /// Calls `send` with the result as soon as it is known.
     pub(super) fn attach(self, step: u64, send: SendReply<T>) {
-        match self.0.take() {
-            Some(State::Completed(result)) => send(result),
-            _ => self.0.set(Some(State::Attached { send, step })),
+        match self.0.state.replace(State::Taken) {
+            State::Completed(completion) => send(completion.into_result()),
+            State::Pending(_) | State::Attached { .. } => self.0.state.set(State::Attached { send, step }),
+            State::Taken => panic!("{USED_AGAIN}"),
+        }
+    }
+}
+
+impl<T> Future for Later<T> {
+    type Output = Result<T, Error>;
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        let Slot { runtime, state, .. } = &*self.0;
+
+        match state.replace(State::Taken) {
+            State::Completed(completion) => {
+                runtime.mix(completion.kept.as_ref().map(|kept| kept.name));
+                Poll::Ready(completion.into_result())
+            }
+            State::Pending(_) => {
+                state.set(State::Pending(Some(cx.waker().clone())));
+                Poll::Pending
+            }
+            State::Attached { .. } | State::Taken => panic!("{USED_AGAIN}"),
         }
     }
 }
@@ -103,10 +188,34 @@ impl<T> Reply<T> {
 
     fn finish(&mut self, result: Result<T, Error>) {
         let Some(slot) = self.0.take() else { return };
-        match slot.take() {
-            Some(State::Attached { send, .. }) => send(result),
-            _ => slot.set(Some(State::Completed(result))),
+        let waiter = match slot.state.replace(State::Taken) {
+            State::Attached { send, .. } => return send(result),
+            State::Pending(waiter) => waiter,
+            State::Completed(_) | State::Taken => unreachable!("a `Reply` is completed once"),
+        };
+
+        let kept = slot.runtime.fingerprints().map(|fingerprints| fingerprints.keep(slot.origin));
+        let is_undone = wake_after_transaction(&slot.runtime, waiter);
+        slot.state.set(State::Completed(Completion { result, kept, is_undone }));
+    }
+
+    /// Returns a name for whoever gets the result, for fingerprints.
+    fn receiver(&self) -> Option<u64> {
+        let slot = self.0.as_ref()?;
+
+        let state = slot.state.replace(State::Taken);
+        let name = if let State::Attached { step, .. } = &state { *step } else { slot.origin };
+        slot.state.set(state);
+        Some(name)
+    }
+}
+
+impl<T> Completion<T> {
+    fn into_result(self) -> Result<T, Error> {
+        if self.is_undone.is_some_and(|is_undone| is_undone.get()) {
+            return Err(Error::crash("the handler that completed the `Reply` was undone"));
         }
+        self.result
     }
 }
 
@@ -125,27 +234,38 @@ impl<T> fmt::Debug for Later<T> {
 
 impl<T> fmt::Debug for Reply<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(slot) = self.0.as_ref().filter(|_| f.sign_minus()) else { return f.write_str("Reply") };
-
-        // For fingerprints, which have to know whose request it answers.
-        let state = slot.take();
-        let result = match &state {
-            Some(State::Attached { step, .. }) => write!(f, "Reply({step})"),
-            _ => f.write_str("Reply(..)"),
-        };
-        slot.set(state);
-        result
+        // The flag `-` is for fingerprints, which have to know whose request it answers.
+        match self.receiver().filter(|_| f.sign_minus()) {
+            Some(name) => write!(f, "Reply({name})"),
+            None => f.write_str("Reply"),
+        }
     }
 }
 
 /// For the model checker, so that a node which holds one can derive `Hash`. It covers which request is answered.
 impl<T> Hash for Reply<T> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        let Some(slot) = &self.0 else { return };
-
-        let state = slot.take();
-        let step = if let Some(State::Attached { step, .. }) = &state { Some(*step) } else { None };
-        slot.set(state);
-        step.hash(hasher);
+        self.receiver().hash(hasher);
     }
+}
+
+/// Wakes the waiter when the open transaction ends, and returns a flag that then says whether it was undone. Without a transaction, it
+/// wakes the waiter at once.
+fn wake_after_transaction(runtime: &Runtime, waiter: Option<Waker>) -> Option<Rc<Cell<bool>>> {
+    if !runtime.transactions.is_open.get() {
+        waiter.into_iter().for_each(Waker::wake);
+        return None;
+    }
+
+    if waiter.is_some() {
+        runtime.note_effect();
+    }
+
+    let is_undone = Rc::new(Cell::new(false));
+    let flag = Rc::clone(&is_undone);
+    runtime.transactions.actions.borrow_mut().push(Box::new(move |_, ending| {
+        flag.set(ending.is_err());
+        waiter.into_iter().for_each(Waker::wake);
+    }));
+    Some(is_undone)
 }

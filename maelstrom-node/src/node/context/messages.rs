@@ -201,7 +201,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn later<T>(&self) -> (Reply<T>, Later<T>) {
-        deferred_reply::pair()
+        deferred_reply::pair(self.runtime())
     }
 
     /// Replies to the message being handled when `later` is completed. `payload` makes the reply's payload from the

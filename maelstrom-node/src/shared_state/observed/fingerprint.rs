@@ -30,6 +30,8 @@ pub(crate) struct Fingerprints {
     first_name: Cell<u64>,
     /// The number of tasks that were created in it.
     created: Cell<u64>,
+    /// The number of deferred replies that were created in the current step.
+    replies: Cell<u64>,
     /// The names of pending tasks, and of the results that ended ones have left.
     tasks: RefCell<BTreeMap<u64, u64>>,
     next_task: Cell<u64>,
@@ -66,6 +68,7 @@ impl Fingerprints {
         self.step.set(name);
         self.first_name.set(name);
         self.created.set(0);
+        self.replies.set(0);
     }
 
     /// Whether nothing was [mixed](Self::mix) into the current step, and it has no task.
@@ -183,6 +186,11 @@ impl Fingerprints {
 
         self.tasks.borrow_mut().insert(id, name);
         KeptValue { fingerprints: Rc::clone(self), id, name }
+    }
+
+    /// Names a [`Reply`](crate::Reply) that is made now. Unlike the name of an event, this leaves the step's own name unchanged.
+    pub(crate) fn name_reply(&self) -> u64 {
+        hash(&("reply", self.replies.replace(self.replies.get() + 1), self.step.get()))
     }
 
     /// Wraps a new task, so that it is named by the steps in which it is polled.

@@ -5,7 +5,8 @@
 //! `#[derive(Merge)]`. Before `parse`, `conditions` resolves `cfg_attr`. `stray` reports annotations outside of a block.
 //! `#[maelstrom::protocol]` takes the same way as a block.
 //!
-//! A method's body stays a list of tokens. Only `parse::context_use` and `parse::self_use` look into it, for uses of the context and of `self`.
+//! A method's body stays a list of tokens. Only `parse::context_use` and `parse::self_use` look into it, for uses of the context and of `self`,
+//! and `parse::reply_callbacks`, for the closures of `on_reply`.
 
 // The macro is a pure function from tokens and their `Reader` to tokens and errors: it keeps no state between expansions, and reads no
 // file. So it can't see a node's parts. If two parts handle the same message, rustc finds the conflict while it evaluates a generated

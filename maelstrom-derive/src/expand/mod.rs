@@ -84,6 +84,8 @@ fn impl_block(
         return blocks;
     }
 
+    parse::annotate_callbacks(&mut block, krate);
+
     if arguments.block == Block::Handlers && block.header.trait_.is_some() {
         return implemented_protocol(block, arguments, &item, errors);
     }

@@ -10,29 +10,33 @@ use crate::types;
 
 /// Replaces the `self` of each `self.` by an error.
 pub(super) fn reject(body: &mut TokenTree) {
+    reject_with(body, &format!("a handler that takes a `Handle` has no `self`: {USE_WITH}"));
+}
+
+/// Like [`reject`], with the text of the error.
+pub(super) fn reject_with(body: &mut TokenTree, message: &str) {
     // An item within the body may have a `self` of its own.
     if types::find_ident(body, |word| word == "fn" || word == "macro_rules").is_some() {
         return;
     }
 
-    if let Some(rejected) = with_errors(body) {
+    if let Some(rejected) = with_errors(body, message) {
         *body = rejected;
     }
 }
 
 /// Returns `None` if there is nothing to replace, because a new group would not have the positions of both its brackets.
-fn with_errors(token: &TokenTree) -> Option<TokenTree> {
+fn with_errors(token: &TokenTree, message: &str) -> Option<TokenTree> {
     let TokenTree::Group(group) = token else { return None };
     let tokens: Vec<TokenTree> = group.stream().into_iter().collect();
 
     let replacement = |position: usize| match (&tokens[..position], &tokens[position..]) {
         (_, [TokenTree::Ident(word), dot, ..]) if word == "self" && is_punct(dot, '.') => {
-            let message = format!("a handler that takes a `Handle` has no `self`: {USE_WITH}");
             Some(quote_spanned!(word.span()=> ::core::compile_error!(#message)))
         }
         // A macro or an attribute may give `self` any meaning.
         ([.., sign], _) if is_punct(sign, '!') || is_punct(sign, '#') => None,
-        _ => with_errors(&tokens[position]).map(TokenStream::from),
+        _ => with_errors(&tokens[position], message).map(TokenStream::from),
     };
 
     let replacements: Vec<Option<TokenStream>> = (0..tokens.len()).map(replacement).collect();

@@ -6,7 +6,7 @@
 //! `Engine<N>` and `Context<N>` are thin layers that add the node's type again. The code behind `TestNode` is compiled once, too.
 
 use std::{
-    any::{Any, type_name},
+    any::{Any, TypeId, type_name},
     borrow::Borrow,
     fmt,
     hash::Hasher,
@@ -220,6 +220,8 @@ fn receive_atomically(
 }
 
 fn init<N: Node>(owner: &AnyContext, config: N::Config) -> MaybeFuture<Box<dyn AnyNode>> {
+    owner.set_node_type(TypeId::of::<N>());
+
     let ctx = Context::<N>::typed(owner.with_request_of(owner));
     let _request = ctx.any.return_request_to(owner);
 

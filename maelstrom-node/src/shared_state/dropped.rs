@@ -162,8 +162,8 @@ impl fmt::Display for Dropped {
             ),
             Self::UnsentCall { kind } => write!(
                 f,
-                "a call was never sent: `{kind}` was dropped before it was awaited. If you meant to send it, await it, in `ctx.spawn` \
-                 if the handler is not `async`, or pass a request to `maelstrom::send_detached`"
+                "a call was never sent: `{kind}` was dropped before it was awaited. If you meant to send it, await it. In a handler \
+                 that is not `async`, give a request a callback with `.on_reply(…)`, or pass it to `maelstrom::send_detached`"
             ),
             Self::UnserializableRequest { to, cause } => write!(f, "could not send a request to {to}: {cause}"),
             Self::Error { doing, error } => write!(f, "failed while {doing}: {error}"),

@@ -6,6 +6,7 @@ mod awaits;
 mod effects;
 mod fingerprints;
 mod parts;
+mod replies;
 mod support;
 mod timers;
 mod twin;

@@ -24,6 +24,7 @@ mod reliable;
 mod reliable_backups;
 mod reliable_upgrades;
 mod reply_addresses;
+mod reply_callbacks;
 mod sandbox;
 mod slow_shutdown;
 mod spawned_tasks;

@@ -20,7 +20,7 @@ use crate::{
         error::{Error, Result},
         wire::NodeId,
     },
-    node::{client::PeerHandle, protocol::Protocol},
+    node::{client::PeerHandle, context::Caller, protocol::Protocol},
 };
 
 /// The typed client of a [`Host`](super::Host). It is `Send`, `Sync` and cheap to clone.
@@ -59,7 +59,8 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
         let (sender, receiver) = oneshot::channel();
         let job: Job = Box::new(|runtime, node, permit| {
             Box::pin(async move {
-                let call = async { function(PeerHandle::new::<P>(&runtime, "", node).into()).await };
+                let handle = PeerHandle::new::<P>(&runtime, Caller::default(), "", node);
+                let call = async { function(handle.into()).await };
                 let result = AssertUnwindSafe(call).catch_unwind().await;
                 let result = result
                     .unwrap_or_else(|panic| Err(runtime.report_panic("calling the node", panic).into()));

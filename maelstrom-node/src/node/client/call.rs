@@ -25,6 +25,7 @@ use crate::{
         error::{Error, Result},
         wire::NodeId,
     },
+    node::context::{Caller, ReplyLine},
     shared_state::{Backoff, Runtime, tasks::BoxFuture},
 };
 
@@ -34,8 +35,8 @@ use crate::{
 /// an error with code 0: the request may have been served. A dropped call is cancelled; late and duplicate replies are
 /// ignored.
 ///
-/// To send it without waiting, use [`send_detached`](crate::send_detached). A call that is dropped before it was sent is logged, once
-/// for each message type.
+/// To send it without waiting, use [`on_reply`](Self::on_reply), or [`send_detached`](crate::send_detached) if you don't need the reply. A
+/// call that is dropped before it was sent is logged, once for each message type.
 ///
 /// Its options are the methods [`timeout`](Self::timeout), [`retries`](Self::retries), [`backoff`](Self::backoff),
 /// [`deadline`](Self::deadline), [`read_only`](Self::read_only), [`at_most_once`](Self::at_most_once) and
@@ -70,15 +71,17 @@ use crate::{
 /// node.answer(&request, json!({"type": "term_ok", "term": 9}));
 /// assert_eq!(node.reply(reply).unwrap().unwrap(), json!({"type": "term_of_ok", "term": 9}));
 /// ```
-#[must_use = "a call is sent when it is awaited, so `let _ =` sends nothing. In a handler that is not `async`, pass it to \
-              `maelstrom::send_detached`, await it in `ctx.spawn`, or make its handler a one-way `#[message]`"]
+#[must_use = "a call is sent when it is awaited, so `let _ =` sends nothing. In a handler that is not `async`, add \
+              `.on_reply(move |node, ctx, reply| { … })`. If you don't need the reply, pass the call to `maelstrom::send_detached`, or \
+              make its handler a one-way `#[message]`"]
 pub struct Call<T: ?Sized, S = reply::Flat, E = Error> {
     runtime: Rc<Runtime>,
-    to: NodeId,
+    pub(super) caller: Caller,
+    pub(super) to: NodeId,
     /// `None` when it has been sent.
     pub(super) request: Option<Request>,
     unsent: Unsent,
-    reply: Option<BoxFuture<Result<Box<str>>>>,
+    reply: Option<BoxFuture<ReplyLine>>,
     expected: Expected<S>,
     value: PhantomData<fn() -> T>,
     error: PhantomData<fn() -> E>,
@@ -89,6 +92,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         let runtime = Rc::clone(&request.runtime);
         Self {
             runtime,
+            caller: request.caller.clone(),
             to,
             unsent: request.unsent(),
             request: Some(request),
@@ -159,6 +163,12 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
             self.unsent.disarm();
             self.reply = Some(Box::pin(request.send(self.to.clone())));
         }
+    }
+
+    /// Returns the receiver, the expected reply, and the future of its line.
+    pub(super) fn into_reply(mut self) -> (NodeId, Expected<S>, BoxFuture<ReplyLine>) {
+        self.begin();
+        (self.to, self.expected, self.reply.expect("the call has begun"))
     }
 
     fn with(mut self, set: impl FnOnce(&mut Request)) -> Self {

@@ -29,7 +29,7 @@ use crate::{
 
 /// A request to several nodes, made by the client of [`Context::peers`](crate::Context::peers). It is sent to
 /// all of them when a [`quorum`](Self::quorum), [`all`](Self::all), or the first of the
-/// [`replies`](Self::replies) is awaited, or by [`send_detached`](crate::send_detached).
+/// [`replies`](Self::replies) is awaited, or by [`on_reply`](Self::on_reply) or [`send_detached`](crate::send_detached).
 ///
 /// It has the options of a [`Call`](crate::Call), and each node has its own time-out and retries. A node that is listed twice is
 /// asked and counted once.
@@ -58,13 +58,13 @@ use crate::{
 /// }
 /// ```
 #[must_use = "the requests are sent when `.quorum(n)`, `.all()` or `.replies().next()` is awaited, so `let _ =` sends nothing. \
-              In a handler that is not `async`, pass them to `maelstrom::send_detached`, await them in `ctx.spawn`, or make their \
-              handler a one-way `#[message]`"]
+              In a handler that is not `async`, add `.on_reply(move |node, ctx, reply| { … })`. If you don't need the replies, pass the \
+              requests to `maelstrom::send_detached`, or make their handler a one-way `#[message]`"]
 pub struct Calls<T: ?Sized, S = reply::Flat, E = Error> {
-    request: Request,
-    unsent: Unsent,
-    to: Vec<NodeId>,
-    expected: Expected<S>,
+    pub(super) request: Request,
+    pub(super) unsent: Unsent,
+    pub(super) to: Vec<NodeId>,
+    pub(super) expected: Expected<S>,
     result: PhantomData<fn(&T) -> E>,
 }
 

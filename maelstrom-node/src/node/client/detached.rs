@@ -10,7 +10,8 @@ use crate::{
     task,
 };
 
-/// Sends a [`Call`](crate::Call) or [`Calls`](crate::Calls) now, and does not wait for the reply. Any handler can do so.
+/// Sends a [`Call`](crate::Call) or [`Calls`](crate::Calls) now, and does not wait for the reply. Any handler can do so. To use the
+/// reply, see [`Call::on_reply`](crate::Call::on_reply).
 ///
 /// The call goes on in the background, with its timeout and retries, until it ends or the node stops. Its value is discarded, and its
 /// error is logged. An [`atomic`](crate::annotations::block::node::atomic) handler that is undone sends nothing.

@@ -4,6 +4,7 @@ mod call;
 mod call_error;
 mod calls;
 mod detached;
+mod on_reply;
 mod patience;
 mod peer_handle;
 pub mod reply;
@@ -16,6 +17,7 @@ pub use self::{
     call_error::{CallError, HandlerError},
     calls::{Calls, Replies},
     detached::send_detached,
+    on_reply::OneWayMessage,
     patience::Patience,
     peer_handle::{CallTarget, PeerHandle, Recipients},
     services::{KeyValue, Timestamps},

@@ -10,7 +10,7 @@ use crate::{
         error::{Error, Result},
         wire::{NodeId, WithoutIds, require_readable_fields},
     },
-    node::{part::Messages, protocol::Protocol},
+    node::{context::Caller, part::Messages, protocol::Protocol},
     shared_state::Runtime,
 };
 
@@ -81,6 +81,7 @@ impl CallTarget for Vec<NodeId> {
 pub struct PeerHandle<'c, N, To> {
     /// The runtime of the sender, which may be a node of another type.
     runtime: &'c Rc<Runtime>,
+    caller: Caller,
     /// What the types of the messages begin with, if the receivers are parts.
     prefix: Cow<'c, str>,
     to: To,
@@ -99,13 +100,18 @@ struct AtomicReceiver {
 }
 
 impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
-    pub(crate) fn new<P: Protocol + ?Sized>(runtime: &'c Rc<Runtime>, prefix: &'c str, to: To) -> Self {
+    pub(crate) fn new<P: Protocol + ?Sized>(
+        runtime: &'c Rc<Runtime>,
+        caller: Caller,
+        prefix: &'c str,
+        to: To,
+    ) -> Self {
         // A constant, so that a caller does not link the declarations of other nodes.
         let messages = const { if P::DECLARED.is_atomic { Some(P::DECLARED) } else { None } };
         let atomic = messages.map(|messages| AtomicReceiver { messages, prefix_len: prefix.len() });
         let retains_keys = const { !P::DECLARED.longest_idempotency_ttl().is_zero() };
 
-        Self { runtime, prefix: Cow::Borrowed(prefix), to, atomic, retains_keys, node: PhantomData }
+        Self { runtime, caller, prefix: Cow::Borrowed(prefix), to, atomic, retains_keys, node: PhantomData }
     }
 
     /// Sends a one-way message to each receiver. The payload is serialized once.
@@ -135,6 +141,7 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
         let prefix = Cow::Owned(format!("{}{prefix}", self.prefix));
         PeerHandle {
             runtime: self.runtime,
+            caller: self.caller.clone(),
             prefix,
             to: self.to.clone(),
             atomic: self.atomic,
@@ -144,7 +151,8 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
     }
 
     fn request<P: Serialize + ?Sized>(&self, payload: &P) -> Request {
-        let mut request = Request::new(self.runtime, payload).prefix(&self.prefix);
+        let mut request =
+            Request::new(self.runtime, payload).made_by(self.caller.clone()).prefix(&self.prefix);
         request.is_for_retaining_node = self.retains_keys;
 
         if let Some(AtomicReceiver { messages, prefix_len }) = self.atomic {

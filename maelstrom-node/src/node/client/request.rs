@@ -20,7 +20,7 @@ use crate::{
         wire::NodeId,
     },
     delivery::idempotency::{self, REFUSALS, RETRY_TIME, Session},
-    node::part::Messages,
+    node::{context::Caller, part::Messages},
     shared_state::{
         Backoff, Runtime, Sleep, dropped::Dropped, observed::notice::Notice, pending_calls::ReplyReceiver,
         tasks::BoxFuture, undelivered::is_undelivered,
@@ -39,6 +39,7 @@ type OpenAttempts = FuturesUnordered<BoxFuture<Result<Box<str>>>>;
 #[derive(Clone)]
 pub(crate) struct Request {
     pub(super) runtime: Rc<Runtime>,
+    pub(super) caller: Caller,
     /// What the type of the payload begins with, if the receiver is a part.
     prefix: Box<str>,
     /// Serialized at once, not when the call is awaited, so that it borrows nothing.
@@ -81,6 +82,7 @@ impl Request {
 
         Self {
             runtime: Rc::clone(runtime),
+            caller: Caller::default(),
             prefix: Box::default(),
             payload: runtime.serialize(payload).map_err(Error::crash),
             timeout: runtime.calls.timeout.get(),
@@ -92,6 +94,10 @@ impl Request {
             key: keyed_retries.map(|_| Key::ByDefault),
             is_for_retaining_node: false,
         }
+    }
+
+    pub(crate) fn made_by(self, caller: Caller) -> Self {
+        Self { caller, ..self }
     }
 
     pub(super) fn prefix(self, prefix: &str) -> Self {

@@ -16,6 +16,7 @@ use crate::{
         error::{Error, ErrorCode, Result},
         wire::{NodeId, PayloadSerializer, RawPayload, to_json},
     },
+    node::context::Caller,
     shared_state::{Backoff, Runtime},
 };
 
@@ -47,10 +48,12 @@ const VALUE: &str = "value";
 ///
 /// Its requests are [`read`](Self::read), [`read_or`](Self::read_or), [`write`](Self::write), [`cas`](Self::cas),
 /// [`cas_or_create`](Self::cas_or_create) and [`update`](Self::update). Its options are [`timeout`](Self::timeout),
-/// [`retries`](Self::retries) and [`backoff`](Self::backoff).
+/// [`retries`](Self::retries) and [`backoff`](Self::backoff). `read_or` and `update` return plain futures, so they have no
+/// [`on_reply`](Call::on_reply).
 #[derive(Clone)]
 pub struct KeyValue {
     runtime: Rc<Runtime>,
+    caller: Caller,
     name: NodeId,
     timeout: Option<Duration>,
     retries: u32,
@@ -58,8 +61,15 @@ pub struct KeyValue {
 }
 
 impl KeyValue {
-    pub(crate) fn new(runtime: &Rc<Runtime>, name: &str) -> Self {
-        Self { runtime: Rc::clone(runtime), name: name.into(), timeout: None, retries: 0, backoff: None }
+    pub(crate) fn new(runtime: &Rc<Runtime>, caller: Caller, name: &str) -> Self {
+        Self {
+            runtime: Rc::clone(runtime),
+            caller,
+            name: name.into(),
+            timeout: None,
+            retries: 0,
+            backoff: None,
+        }
     }
 
     /// Sets the time-out of each attempt of an operation, by default 1 s, and of an [`update`](Self::update) as a
@@ -215,7 +225,7 @@ impl KeyValue {
         reply: &'static str,
         shape: S,
     ) -> Call<T, S> {
-        let request = Request::new(&self.runtime, &Operation { kind, fields });
+        let request = Request::new(&self.runtime, &Operation { kind, fields }).made_by(self.caller.clone());
 
         Call::new(request, self.name.clone(), Expected::Payload(reply, shape))
             .backoff(self.backoff.unwrap_or_default())
@@ -268,8 +278,8 @@ pub struct Timestamps(
 );
 
 impl Timestamps {
-    pub(crate) fn new(runtime: &Rc<Runtime>) -> Self {
-        Self(KeyValue::new(runtime, "lin-tso"))
+    pub(crate) fn new(runtime: &Rc<Runtime>, caller: Caller) -> Self {
+        Self(KeyValue::new(runtime, caller, "lin-tso"))
     }
 
     /// Returns a new timestamp: 0, 1, 2, … over the whole cluster. It is greater than all that were returned before

@@ -1,7 +1,7 @@
 //! A [`Context`](super::Context) without the type of its node, so that this code is compiled once.
 
 use std::{
-    any::Any,
+    any::{Any, TypeId},
     cell::{Cell, OnceCell, RefCell},
     panic::{AssertUnwindSafe, catch_unwind},
     rc::{Rc, Weak},
@@ -45,6 +45,10 @@ pub(crate) struct AnyContext {
 pub(crate) struct Shared {
     pub(crate) runtime: Rc<Runtime>,
     pub(crate) whole: Rc<WholeNode>,
+    /// The type of the node or part, once its `init` has begun.
+    pub(super) node_type: Cell<Option<TypeId>>,
+    /// The node or part that has this part as a field.
+    pub(super) owner: Weak<Self>,
     /// Makes an event of the whole node from one of this part.
     wrap_event: WrapEvent,
     /// Made with the first injector, which knows the type of the events.
@@ -107,6 +111,8 @@ impl Shared {
         Self {
             runtime: Rc::clone(&whole.timers.runtime),
             whole,
+            node_type: Cell::new(None),
+            owner: Weak::new(),
             wrap_event: Rc::new(|event| event),
             inbox: OnceCell::new(),
             is_closed: Cell::new(false),
@@ -210,6 +216,10 @@ impl AnyContext {
         self.claim.set(self.claim.take().inspect(|claim| claim.set_repeatable(is_repeatable)));
     }
 
+    pub(crate) fn set_node_type(&self, node: TypeId) {
+        self.shared.node_type.set(Some(node));
+    }
+
     pub(crate) fn wrap_event(&self) -> WrapEvent {
         Rc::clone(&self.shared.wrap_event)
     }
@@ -269,6 +279,7 @@ impl AnyContext {
 
         let (place, location) = (Place::Part(RefCell::default()), outer.location.of_part(part));
         let mut shared = Shared::new(Rc::clone(&outer.whole), place, location);
+        shared.owner = Rc::downgrade(&self.shared);
         shared.wrap_event = Rc::new(move |event| wrap_outer(wrap(event)));
         shared.prefix = format!("{}{}", outer.prefix, part.prefix);
 

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::{
-    Context,
+    Caller, Context,
     deferred_reply::{self, Later, Reply},
 };
 use crate::{
@@ -24,7 +24,8 @@ impl<N: Node> Context<N> {
     /// Returns the typed client of one node: `ctx.peer("n2").gossip(values)` sends the message that the node's `gossip`
     /// handler takes.
     ///
-    /// A `#[message]` is sent at once. An `#[rpc]` returns a [`Call`], which is sent when you await it.
+    /// A `#[message]` is sent at once. An `#[rpc]` returns a [`Call`], which is sent when you await it, or give it a
+    /// [callback](Call::on_reply).
     ///
     /// ```
     /// # use maelstrom::{Context, Result};
@@ -43,7 +44,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn peer(&self, id: impl Into<NodeId>) -> N::Client<'_, NodeId> {
-        PeerHandle::new::<N>(self.runtime(), &self.any.shared.prefix, id.into()).into()
+        PeerHandle::new::<N>(self.runtime(), Caller::of(self), &self.any.shared.prefix, id.into()).into()
     }
 
     /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
@@ -67,7 +68,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn peer_as<M: Protocol + ?Sized>(&self, id: impl Into<NodeId>) -> M::Client<'_, NodeId> {
-        PeerHandle::new::<M>(self.runtime(), "", id.into()).into()
+        PeerHandle::new::<M>(self.runtime(), Caller::of(self), "", id.into()).into()
     }
 
     /// Returns the typed client of several nodes. A message is serialized once, and sent to each. A request
@@ -78,7 +79,7 @@ impl<N: Node> Context<N> {
         I::Item: Into<NodeId>,
     {
         let ids = ids.into_iter().map(Into::into).collect();
-        PeerHandle::new::<N>(self.runtime(), &self.any.shared.prefix, ids).into()
+        PeerHandle::new::<N>(self.runtime(), Caller::of(self), &self.any.shared.prefix, ids).into()
     }
 
     /// Like [`peers`](Self::peers), for nodes of another type: `ctx.peers_as::<Store>(ctx.nodes_of("store"))`.
@@ -87,7 +88,7 @@ impl<N: Node> Context<N> {
         ids: impl IntoIterator<Item: Into<NodeId>>,
     ) -> M::Client<'_, Vec<NodeId>> {
         let ids = ids.into_iter().map(Into::into).collect();
-        PeerHandle::new::<M>(self.runtime(), "", ids).into()
+        PeerHandle::new::<M>(self.runtime(), Caller::of(self), "", ids).into()
     }
 
     /// Sends a one-way message with any payload that serializes as an object with a `type`, such as a variant of the
@@ -126,12 +127,12 @@ impl<N: Node> Context<N> {
         P: Serialize + ?Sized,
     {
         let request = Request::new(self.runtime(), &WithoutIds { payload, in_reply_to: None });
-        Call::new(request, to.into(), reply::Expected::Any(reply::Flat))
+        Call::new(request.made_by(Caller::of(self)), to.into(), reply::Expected::Any(reply::Flat))
     }
 
     /// Returns a client of `lin-kv`, a linearizable store: a read returns the last written value.
     pub fn lin_kv(&self) -> KeyValue {
-        KeyValue::new(self.runtime(), "lin-kv")
+        KeyValue::new(self.runtime(), Caller::of(self), "lin-kv")
     }
 
     /// Returns a client of `seq-kv`, a sequentially consistent store: all nodes see all writes in the same order, but
@@ -139,7 +140,7 @@ impl<N: Node> Context<N> {
     /// brings the node up to date. So to read the latest value, first write a new value to a key of the node's own,
     /// such as a counter.
     pub fn seq_kv(&self) -> KeyValue {
-        KeyValue::new(self.runtime(), "seq-kv")
+        KeyValue::new(self.runtime(), Caller::of(self), "seq-kv")
     }
 
     /// Returns a client of `lww-kv`, an eventually consistent store with several replicas. Each request goes to a
@@ -147,12 +148,12 @@ impl<N: Node> Context<N> {
     /// miss an earlier write, and **an acknowledged write may be lost**. (In Maelstrom itself the replicas are never
     /// merged.)
     pub fn lww_kv(&self) -> KeyValue {
-        KeyValue::new(self.runtime(), "lww-kv")
+        KeyValue::new(self.runtime(), Caller::of(self), "lww-kv")
     }
 
     /// Returns a client of `lin-tso`, a linearizable source of unique, increasing timestamps.
     pub fn lin_tso(&self) -> Timestamps {
-        Timestamps::new(self.runtime())
+        Timestamps::new(self.runtime(), Caller::of(self))
     }
 
     /// Replies to the message being handled, with any payload. This is for `#[fallback]` handlers and for [`Node`]s
@@ -176,7 +177,7 @@ impl<N: Node> Context<N> {
         self.any.send_reply(&|text| write_json(text, payload));
     }
 
-    /// Returns a [`Later`] for the handler to return, and a [`Reply`] to complete when the value is known.
+    /// Returns a [`Later`] for a handler to return or to await, and a [`Reply`] to complete when the value is known.
     ///
     /// ```
     /// # use maelstrom::{Context, Later, Reply};

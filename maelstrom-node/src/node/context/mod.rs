@@ -1,6 +1,7 @@
 //! [`Context`], through which handlers use their node.
 
 mod any_context;
+mod caller;
 mod deferred_reply;
 mod handle;
 mod injector;
@@ -19,6 +20,7 @@ use ulid::Ulid;
 use self::timers::Due;
 pub(crate) use self::{
     any_context::{AnyContext, Shared, WholeNode, WrapEvent},
+    caller::{Callback, Caller, ForCallbacks, ReplyLine},
     spawn::ForTasks,
     timers::{Immediate, Timers},
 };

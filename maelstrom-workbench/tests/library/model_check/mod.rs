@@ -14,6 +14,7 @@ mod pending_events;
 mod recoveries;
 mod recovery_steps;
 mod reductions;
+mod replies;
 mod restart_orders;
 mod saved_traces;
 mod search_limits;

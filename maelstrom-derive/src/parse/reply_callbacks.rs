@@ -1,0 +1,170 @@
+//! The closures of `on_reply` in a method's body, whose first parameter gets the type `&mut Self`.
+//!
+//! The type of a call does not name the calling node, so rustc could not infer it. Only a closure with three parameters is changed, and only
+//! if its first has no type. That leaves a user's own method `on_reply` alone, unless it takes just such a closure.
+
+use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
+use quote::{ToTokens, quote};
+
+use super::{context_use::is_punct, self_use};
+use crate::syntax::{Impl, Item, Method};
+
+const METHOD: &str = "on_reply";
+
+/// Declares the node's type in each callback, and reports the callback's uses of `self`.
+pub(crate) fn annotate_callbacks(block: &mut Impl, krate: &impl ToTokens) {
+    for item in &mut block.items {
+        if let Item::Method(method) = item {
+            annotate(method, krate);
+        }
+    }
+}
+
+fn annotate(method: &mut Method, krate: &impl ToTokens) {
+    // Most bodies have no callback, and this test is much faster than a walk through their tokens.
+    if !method.body.to_string().contains(METHOD) {
+        return;
+    }
+
+    // A callback can keep a `self` that the method owns, such as an `Rc<Self>`.
+    let owns_self =
+        method.sig.receiver().is_some_and(|receiver| !quote!(#receiver).to_string().contains('&'));
+    let Some(TokenTree::Group(body)) = within(&method.body, owns_self) else { return };
+
+    // The import only words the error for a callback on a `#[message]`. It must not precede an inner attribute.
+    let statements = body.stream();
+    let start: Vec<TokenTree> = statements.clone().into_iter().take(2).collect();
+    let has_inner_attribute =
+        matches!(&start[..], [hash, bang] if is_punct(hash, '#') && is_punct(bang, '!'));
+    let import = (!has_inner_attribute).then(|| quote!(use #krate::__private::OneWayMessage as _;));
+
+    method.body = with_tokens(&body, quote!(#import #statements));
+}
+
+/// Returns `None` if there is nothing to change, because a new group would not have the positions of both its brackets.
+fn within(token: &TokenTree, owns_self: bool) -> Option<TokenTree> {
+    let TokenTree::Group(group) = token else { return None };
+    let mut tokens: Vec<TokenTree> = group.stream().into_iter().collect();
+    let (mut is_changed, mut is_in_item) = (false, false);
+
+    for position in 0..tokens.len() {
+        let (before, token) = (&tokens[..position], &tokens[position]);
+
+        // In a nested function, `Self` is another type, or none.
+        is_in_item |= matches!((before, token), ([.., word], TokenTree::Ident(_)) if is_word(word, "fn"));
+        if is_in_item {
+            is_in_item = !matches!(token, TokenTree::Group(body) if body.delimiter() == Delimiter::Brace);
+            continue;
+        }
+
+        let is_argument = matches!(before, [.., receiver, dot, name]
+            if !is_word(receiver, "self") && is_punct(dot, '.') && is_word(name, METHOD));
+        let inner = within(token, owns_self);
+        let annotated = is_argument.then(|| callback(inner.as_ref().unwrap_or(token), owns_self)).flatten();
+
+        if let Some(changed) = annotated.or(inner) {
+            (tokens[position], is_changed) = (changed, true);
+        }
+    }
+    is_changed.then(|| with_tokens(group, tokens.into_iter().collect()))
+}
+
+/// Returns the argument of `on_reply` with the type of the node, if it is a callback that lacks it.
+fn callback(argument: &TokenTree, owns_self: bool) -> Option<TokenTree> {
+    let TokenTree::Group(group) = argument else { return None };
+    let tokens: Vec<TokenTree> = group.stream().into_iter().collect();
+
+    let opening = tokens.iter().position(|token| !is_word(token, "move") && !is_word(token, "async"))?;
+    let (bar, rest) = tokens[opening..].split_first()?;
+    let parameters = parameters(rest);
+    if !is_punct(bar, '|') || parameters.len() != 3 || parameters[0].iter().any(|token| is_punct(token, ':'))
+    {
+        return None;
+    }
+
+    let (head, tail) = tokens.split_at(opening + 1 + parameters[0].len());
+    let mut annotated = with_tokens(group, quote!(#(#head)*: &mut Self #(#tail)*));
+    if !owns_self {
+        let message = "the callback of `on_reply` runs after this method has returned, so it cannot use `self`: use its first \
+                       parameter, which is the node, or copy the value into a variable before the call";
+        self_use::reject_with(&mut annotated, message);
+    }
+    Some(annotated)
+}
+
+/// Splits the parameters of a closure, given the tokens after its first `|`.
+fn parameters(tokens: &[TokenTree]) -> Vec<&[TokenTree]> {
+    let end = tokens.iter().position(|token| is_punct(token, '|')).unwrap_or(0);
+    let mut depth = 0_usize;
+
+    let is_separator = |token: &TokenTree| {
+        depth = (depth + usize::from(is_punct(token, '<'))).saturating_sub(is_punct(token, '>').into());
+        depth == 0 && is_punct(token, ',')
+    };
+    tokens[..end].split(is_separator).filter(|parameter| !parameter.is_empty()).collect()
+}
+
+fn with_tokens(group: &Group, tokens: TokenStream) -> TokenTree {
+    let mut changed = Group::new(group.delimiter(), tokens);
+    changed.set_span(group.span());
+    changed.into()
+}
+
+fn is_word(token: &TokenTree, expected: &str) -> bool {
+    matches!(token, TokenTree::Ident(word) if word == expected)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn annotated(body: &TokenStream) -> String {
+        let mut method: Method = syn::parse_quote!(fn run(&self) { #body });
+        annotate(&mut method, &quote!(maelstrom));
+        method.body.to_string().replace(' ', "")
+    }
+
+    fn text(body: &TokenStream) -> String {
+        quote!({ #body }).to_string().replace(' ', "")
+    }
+
+    #[test]
+    fn the_first_parameter_of_each_callback_gets_the_type() {
+        let body = |ty: TokenStream| {
+            quote! {
+                fn nested() {}
+                a.on_reply(move |node #ty, ctx, reply: Result<u8, Error>,| b.on_reply(|_ #ty, _, _| x | y));
+            }
+        };
+        let expected = body(quote!(: &mut Self));
+        let expected = quote!(use maelstrom::__private::OneWayMessage as _; #expected);
+        assert_eq!(annotated(&body(quote!())), text(&expected));
+    }
+
+    #[test]
+    fn an_inner_attribute_stays_first() {
+        let body = |ty: TokenStream| quote!(#![allow(unused)] call.on_reply(|node #ty, ctx, reply| {}));
+        assert_eq!(annotated(&body(quote!())), text(&body(quote!(: &mut Self))));
+    }
+
+    #[test]
+    fn other_code_is_unchanged() {
+        for body in [
+            quote!(call.on_reply(|node: &mut Other, ctx, reply| {})),
+            quote!(own.on_reply(|reply| self.count)),
+            quote!(own.on_reply(|| a | b)),
+            quote!(own.on_reply(ctx, |node, ctx, reply| {})),
+            quote!(own.on_reply(a, b, c | d)),
+            quote!(own.on_reply()),
+            quote!(self.on_reply(|a, b, c| {})),
+            quote!(on_reply(|a, b, c| {})),
+            quote!(
+                fn nested(call: Call) {
+                    call.on_reply(|node, ctx, reply| {})
+                }
+            ),
+        ] {
+            assert_eq!(annotated(&body), text(&body));
+        }
+    }
+}

@@ -13,7 +13,7 @@ use futures_channel::oneshot::Canceled;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
 use serde_json::{Map, Value};
 
-use crate::base::wire::Lossless;
+use crate::base::{error_origin::Origin, wire::Lossless};
 
 /// The result of handlers and of [`run`](crate::run), with an [`Error`] by default.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -51,6 +51,7 @@ struct Inner {
     source: Option<Arc<dyn StdError + Send + Sync>>,
     /// Where a conversion leaves why it could not read the fields. `From` has no other way to tell its caller.
     complaint: Option<Arc<OnceLock<String>>>,
+    origin: Option<Origin>,
 }
 
 /// `i64`, as a projection. With a plain `i64` in [`ErrorCode::Other`], rustc would advise replacing the pattern `22` by
@@ -218,6 +219,7 @@ impl Error {
             fields: Map::new(),
             source: None,
             complaint: None,
+            origin: None,
         }))
     }
 
@@ -282,6 +284,29 @@ impl Error {
         }
 
         Self::timeout(format_args!("an earlier attempt may have taken effect; the last failed with {self}"))
+            .with_origin(self.0.origin)
+    }
+
+    pub(crate) fn origin(&self) -> Option<&Origin> {
+        self.0.origin.as_ref()
+    }
+
+    pub(crate) fn with_origin(mut self, origin: Option<Origin>) -> Self {
+        self.0.origin = origin;
+        self
+    }
+
+    /// Returns the error as a log shows it: after the request that has failed, if it is the error of a call.
+    pub(crate) fn after_request(&self) -> impl fmt::Display {
+        fmt::from_fn(move |f| match self.origin() {
+            Some(Origin::Request { kind, to }) => write!(f, "request `{kind}` to {to}: {self}"),
+            _ => write!(f, "{self}"),
+        })
+    }
+
+    /// Returns error 13 with the code and the text of this error.
+    pub(crate) fn into_crash(self) -> Self {
+        Self::crash(&self).with_origin(self.0.origin)
     }
 
     /// Sets where [`complain`](Self::complain) leaves its text.
@@ -460,6 +485,6 @@ impl<'de> Deserialize<'de> for Error {
         };
         fields.remove("msg_id");
         fields.remove("in_reply_to");
-        Ok(Self(Box::new(Inner { code, text, fields, source: None, complaint: None })))
+        Ok(Self(Box::new(Inner { code, text, fields, source: None, complaint: None, origin: None })))
     }
 }

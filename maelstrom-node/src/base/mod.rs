@@ -13,6 +13,7 @@
 //! | [`first_panic`], `ignored_signals` | two facts about the running process |
 
 pub(crate) mod error;
+pub(crate) mod error_origin;
 pub(crate) mod first_panic;
 #[cfg(unix)]
 pub(crate) mod ignored_signals;

@@ -110,16 +110,20 @@ impl Runtime {
 
     /// Reports a panic, and returns the error for the sender of the request.
     pub(crate) fn report_panic(&self, doing: &str, panic: Box<dyn Any + Send>) -> Error {
-        let text = panic_text(&*panic).to_owned();
-        self.report(Failure { panic: Some(panic), ..Failure::new(doing, text) })
+        self.report(Failure::of_panic(doing, panic))
     }
 
-    pub(crate) fn report(&self, mut failure: Failure) -> Error {
+    pub(crate) fn report(&self, failure: Failure) -> Error {
+        self.report_with_note(failure, &"")
+    }
+
+    /// Like [`report`](Self::report), with a note on what the node was doing, which only the log line has.
+    pub(crate) fn report_with_note(&self, mut failure: Failure, note: &dyn fmt::Display) -> Error {
         if let Some(advice) = tokio_advice::for_panic(&failure.text, self.tasks.embedded.is_some()) {
             failure.text = format!("{}; {advice}", failure.text.trim_end_matches('.'));
         }
 
-        self.log(&failure);
+        self.log(failure.with_note(note));
         let error = Error::crash(&failure);
         self.transactions.fail(&error);
         self.add_failure(failure);
@@ -128,6 +132,13 @@ impl Runtime {
 
     pub(crate) fn add_failure(&self, failure: Failure) {
         self.output.borrow_mut().failures.push(failure);
+    }
+}
+
+impl Failure {
+    pub(crate) fn of_panic(doing: &str, panic: Box<dyn Any + Send>) -> Self {
+        let text = panic_text(&*panic).to_owned();
+        Self { panic: Some(panic), ..Self::new(doing, text) }
     }
 }
 

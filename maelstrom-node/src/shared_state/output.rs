@@ -77,6 +77,12 @@ impl Failure {
     pub fn new(doing: impl Into<String>, text: impl Into<String>) -> Self {
         Self { doing: doing.into(), text: text.into(), panic: None, rule: None }
     }
+
+    /// Returns the failure as text, with a note after what the node was doing.
+    pub(super) fn with_note(&self, note: impl fmt::Display) -> impl fmt::Display {
+        let verb = if self.panic.is_some() { "panicked" } else { "failed" };
+        fmt::from_fn(move |f| write!(f, "{verb} while {}{note}: {}", self.doing, self.text))
+    }
 }
 
 impl OutputLine {
@@ -101,8 +107,7 @@ impl fmt::Debug for Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verb = if self.panic.is_some() { "panicked" } else { "failed" };
-        write!(f, "{verb} while {}: {}", self.doing, self.text)
+        self.with_note("").fmt(f)
     }
 }
 

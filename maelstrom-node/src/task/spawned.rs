@@ -4,7 +4,7 @@ use std::{
     any::Any,
     cell::RefCell,
     fmt, mem,
-    panic::AssertUnwindSafe,
+    panic::{AssertUnwindSafe, Location},
     pin::Pin,
     rc::Rc,
     task::{Context, Poll, Waker},
@@ -17,7 +17,7 @@ use futures_util::{
 
 use crate::{
     base::error::{Error, Result},
-    shared_state::{Runtime, observed::fingerprint::KeptValue, tasks::HandlerTask},
+    shared_state::{Runtime, observed::fingerprint::KeptValue, output::Failure, tasks::HandlerTask},
 };
 
 /// The name of a replicated member's own tasks, which the user has not spawned. It begins like the member's own messages.
@@ -45,6 +45,12 @@ pub struct Task<T = ()> {
     abort: AbortHandle,
 }
 
+/// The place in the source at which a task was spawned.
+///
+/// Only the log shows it. The error of a task may become a reply or a part of the node's state, and neither may change when a line moves.
+#[derive(Clone, Copy, Debug)]
+pub struct SpawnSite(&'static Location<'static>);
+
 enum Progress<T> {
     Running { waiter: Option<Waker> },
     Ended { result: Result<T>, kept: Option<KeptValue> },
@@ -52,7 +58,11 @@ enum Progress<T> {
 }
 
 impl<T: 'static> Task<T> {
-    pub(crate) fn spawn(runtime: Rc<Runtime>, work: impl Future<Output = Result<T>> + 'static) -> Self {
+    pub(crate) fn spawn(
+        runtime: Rc<Runtime>,
+        site: SpawnSite,
+        work: impl Future<Output = Result<T>> + 'static,
+    ) -> Self {
         let origin = runtime.name_event();
         let progress = Rc::new(RefCell::new(Progress::Running { waiter: None }));
         let (abort, registration) = AbortHandle::new_pair();
@@ -66,9 +76,9 @@ impl<T: 'static> Task<T> {
             let waiter = progress.borrow_mut().take_waiter();
             let result = match ended {
                 Ok(Ok(result)) if waiter.is_some() => result,
-                Ok(Ok(result)) => result.inspect_err(|error| log_error(&runtime, error)),
+                Ok(Ok(result)) => result.inspect_err(|error| site.log_error(&runtime, error)),
                 Ok(Err(Aborted)) => Err(Error::crash("the task was cancelled")),
-                Err(panic) => Err(report_panic(&runtime, panic)),
+                Err(panic) => Err(site.report_panic(&runtime, panic)),
             };
 
             // `Ok(())` says nothing of how the task went, so states need not differ by it.
@@ -157,17 +167,27 @@ impl<T> fmt::Debug for Task<T> {
     }
 }
 
+impl SpawnSite {
+    #[track_caller]
+    pub(crate) fn caller() -> Self {
+        Self(Location::caller())
+    }
+
+    pub(crate) fn log_error(self, runtime: &Runtime, error: &Error) {
+        runtime.log(format_args!("a spawned task failed: {} (spawned at {})", error.after_request(), self.0));
+    }
+
+    pub(crate) fn report_panic(self, runtime: &Runtime, panic: Box<dyn Any + Send>) -> Error {
+        runtime.report_with_note(
+            Failure::of_panic("running a spawned task", panic),
+            &format_args!(" (spawned at {})", self.0),
+        )
+    }
+}
+
 /// Queues a task for the executor.
 pub(crate) fn queue(runtime: &Rc<Runtime>, task: impl Future<Output = ()> + 'static) {
     let name = if runtime.tasks.are_of_wrapper.get() { WRAPPER_TASK } else { "ctx.spawn" };
     let task = HandlerTask::new(runtime, name, runtime.adopt(Box::pin(task)));
     runtime.tasks.spawned.borrow_mut().push(task);
-}
-
-pub(crate) fn log_error(runtime: &Runtime, error: &Error) {
-    runtime.log(format_args!("a spawned task failed: {error}"));
-}
-
-pub(crate) fn report_panic(runtime: &Runtime, panic: Box<dyn Any + Send>) -> Error {
-    runtime.report_panic("running a spawned task", panic)
 }

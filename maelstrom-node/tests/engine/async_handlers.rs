@@ -438,7 +438,10 @@ fn a_spawned_task_has_the_state_and_outlives_its_handler() {
     assert_eq!((node.state().alive.get(), node.state().log.borrow().len()), (0, 1));
     node.request(json!({"type": "task", "ms": 14})).unwrap();
     node.advance(ms(14));
-    assert_eq!(node.logs(), ["a spawned task failed: abort (14): a failing task"]);
+    assert_eq!(
+        crate::support::without_spawn_sites(node.logs()),
+        ["a spawned task failed: abort (14): a failing task"]
+    );
     node.request(json!({"type": "task", "ms": 13})).unwrap();
     node.advance(ms(13));
     assert_eq!(node.failures()[0].text, "an unlucky task");

@@ -11,6 +11,7 @@ mod deferred_replies;
 mod detached;
 mod errors;
 mod event_names;
+mod failed_tasks;
 mod handles;
 mod handshake;
 mod hints;

@@ -83,7 +83,10 @@ fn an_error_is_logged_unless_it_is_awaited() {
 
     let mut kept = started("no number");
     kept.advance(5 * SECOND);
-    assert_eq!(kept.logs(), ["a spawned task failed: abort (14): invalid digit found in string"]);
+    assert_eq!(
+        crate::support::without_spawn_sites(kept.logs()),
+        ["a spawned task failed: abort (14): invalid digit found in string"]
+    );
 }
 
 #[test]

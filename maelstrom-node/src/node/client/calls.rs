@@ -214,8 +214,7 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
 
             if values.len() + replies.pending.len() < size {
                 let may_have_happened = refusals < asked && !is_read_only;
-                let error =
-                    if may_have_happened && error.is_definite() { Error::crash(error) } else { error };
+                let error = if may_have_happened && error.is_definite() { error.into_crash() } else { error };
                 return Err(
                     error.context(format_args!("{} of {size} required replies; {node}", values.len()))
                 );

@@ -11,15 +11,16 @@ use std::{
 
 use futures_util::{FutureExt, StreamExt, future::LocalBoxFuture, stream::FuturesUnordered};
 use serde::Serialize;
-use smol_str::format_smolstr;
+use smol_str::{SmolStr, format_smolstr};
 
 use super::unsent::{Subject, Unsent};
 use crate::{
     base::{
         error::{Error, ErrorCode, Result},
-        wire::NodeId,
+        error_origin::Origin,
+        wire::{NodeId, read_body},
     },
-    delivery::idempotency::{self, REFUSALS, RETRY_TIME, Session},
+    delivery::idempotency::{self, KEYED, KeyedRequest, REFUSALS, RETRY_TIME, Session},
     node::{context::Caller, part::Messages},
     shared_state::{
         Backoff, Runtime, Sleep, dropped::Dropped, observed::notice::Notice, pending_calls::ReplyReceiver,
@@ -149,7 +150,7 @@ impl Request {
     pub(super) async fn send(mut self, to: NodeId) -> Result<Box<str>> {
         let numbering = self.add_key();
 
-        match self.deadline {
+        let outcome = match self.deadline {
             Some(limit) => {
                 let runtime = Rc::clone(&self.runtime);
                 timeout(
@@ -161,7 +162,28 @@ impl Request {
                 .await
             }
             None => self.attempts(&to, numbering).await,
+        };
+        outcome.map_err(|error| error.with_origin(self.origin(to)))
+    }
+
+    /// Returns the origin of this request's error. Only a failed call looks for its type.
+    #[cold]
+    fn origin(&self, to: NodeId) -> Option<Origin> {
+        let kind = match self.kind() {
+            Some(kind) if kind != KEYED => format_smolstr!("{}{kind}", self.prefix),
+            _ => self.parse_kind()?,
+        };
+        Some(Origin::Request { kind, to })
+    }
+
+    /// Returns the type of a payload that is handwritten, or has an idempotency key.
+    fn parse_kind(&self) -> Option<SmolStr> {
+        let mut payload = read_body(self.payload.as_ref().ok()?).ok()?.payload;
+
+        if payload.kind() == KEYED {
+            payload = KeyedRequest::read(&payload).ok()?.request;
         }
+        Some(format_smolstr!("{}{}", self.prefix, payload.kind()))
     }
 
     /// Like [`send`](Self::send), with one attempt.

@@ -11,14 +11,15 @@ use super::{Context, Handle};
 use crate::{
     base::error::Result,
     node::{atomic::Stretches, definition::Node},
-    task::{self, Task},
+    task::{self, SpawnSite, Task},
 };
 
 impl<N: Node> Context<N> {
     /// Starts a task that runs independently of the handler, until it completes, is cancelled, or the node ends. It gets a
     /// [`Handle`] of the node and a context, and begins after the handler has returned or waits.
     ///
-    /// Returns a [`Task`], which can be awaited, cancelled or dropped. An error that nobody awaits is logged.
+    /// Returns a [`Task`], which can be awaited, cancelled or dropped. An error that nobody awaits is logged, with the place of this
+    /// call and the request that has failed. So is a panic. If you wrap `spawn` in a function of your own, mark that `#[track_caller]`.
     ///
     /// ```
     /// use std::time::Duration;
@@ -55,6 +56,7 @@ impl<N: Node> Context<N> {
     /// If `async` handlers of the node take `&self`, the task gets an `Rc` of the node and returns `Result<()>`, and `spawn`
     /// returns nothing.
     // The type of the task's value is no parameter, so that callers can write `spawn::<W>`.
+    #[track_caller]
     // rustc quotes the next line if `work` is no such closure, and ignores `on_unimplemented` there.
     pub fn spawn<W>(&self, work: W /* write `async move |node, ctx| { … }` */) -> W::Task
     where
@@ -62,7 +64,7 @@ impl<N: Node> Context<N> {
         W: Work<N, N::State> + 'static,
         W: AsyncFnOnce(<N::State as ForTasks<N>>::Node, Self) -> Result<W::Value>,
     {
-        work.spawn(self.detached())
+        work.spawn(self.detached(), SpawnSite::caller())
     }
 }
 
@@ -105,7 +107,7 @@ pub trait Work<N: Node, S> {
     type Task;
 
     /// Queues the task.
-    fn spawn(self, ctx: Context<N>) -> Self::Task;
+    fn spawn(self, ctx: Context<N>, site: SpawnSite) -> Self::Task;
 }
 
 impl<N: Node, T: 'static, W> Work<N, N> for W
@@ -115,15 +117,15 @@ where
     type Value = T;
     type Task = Task<T>;
 
-    fn spawn(self, ctx: Context<N>) -> Task<T> {
+    fn spawn(self, ctx: Context<N>, site: SpawnSite) -> Task<T> {
         let runtime = Rc::clone(ctx.runtime());
         let work = async move |ctx: Context<N>| self(Handle::new(&ctx), ctx).await;
 
         if const { N::MESSAGES.is_atomic } {
             let own = ctx.any.detached();
-            return Task::spawn(runtime, Stretches::of_task(own, work(ctx)));
+            return Task::spawn(runtime, site, Stretches::of_task(own, work(ctx)));
         }
-        Task::spawn(runtime, work(ctx))
+        Task::spawn(runtime, site, work(ctx))
     }
 }
 
@@ -135,7 +137,7 @@ where
     type Value = ();
     type Task = ();
 
-    fn spawn(self, ctx: Context<N>) {
+    fn spawn(self, ctx: Context<N>, site: SpawnSite) {
         let runtime = Rc::clone(ctx.runtime());
 
         task::queue(&Rc::clone(&runtime), async move {
@@ -143,8 +145,8 @@ where
 
             match AssertUnwindSafe(self(node, ctx)).catch_unwind().await {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => task::log_error(&runtime, &error),
-                Err(panic) => drop(task::report_panic(&runtime, panic)),
+                Ok(Err(error)) => site.log_error(&runtime, &error),
+                Err(panic) => drop(site.report_panic(&runtime, panic)),
             }
         });
     }

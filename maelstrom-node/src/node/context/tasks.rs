@@ -14,6 +14,7 @@ use crate::{
     },
     shared_state::{
         Sleep,
+        dropped::Dropped,
         tasks::{BoxFuture, HandlerTask},
     },
 };
@@ -137,7 +138,7 @@ impl AnyContext {
     fn finish_async(&self, name: &str, result: thread::Result<Result<(), Error>>) {
         if let (Some(collector), Ok(result)) = (self.collector(), &result) {
             let handler = match self.message_bytes() {
-                None if self.is_of_part() => format!("{}.{name}", self.part_path().replace('/', ".")),
+                None if self.is_of_part() => self.path_of_event(name),
                 _ => format!("{}{name}", self.shared.prefix),
             };
             collector.note_result(&handler, result, self.request.get().is_some());
@@ -145,7 +146,31 @@ impl AnyContext {
                 collector.note_last_attempt(&handler, result);
             }
         }
-        self.finish(result, &|| format!("handling `{name}` from {}", self.sender));
+
+        match result {
+            _ if self.is_of_message => {
+                self.finish(result, &|| format!("handling `{name}` from {}", self.sender))
+            }
+            Ok(Err(error)) => self.runtime().report_dropped(Dropped::Error {
+                doing: self.handling_event(name),
+                error: error.after_request().to_string(),
+            }),
+            _ => self.finish(result, &|| self.handling_event(name)),
+        }
+    }
+
+    /// Describes the work of a timer or an event, which has no sender.
+    fn handling_event(&self, method: &str) -> String {
+        format!("handling `{}`", self.path_of_event(method))
+    }
+
+    /// Returns the method of a timer or an event after the fields of its parts, as in `election.time_out`.
+    fn path_of_event(&self, method: &str) -> String {
+        if self.is_of_part() {
+            format!("{}.{method}", self.part_path().replace('/', "."))
+        } else {
+            method.to_owned()
+        }
     }
 
     fn task(&self, name: &'static str, handler: BoxFuture) -> HandlerTask {

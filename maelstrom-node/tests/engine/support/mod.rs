@@ -71,4 +71,9 @@ impl<N: Node<Config = ()>> Host<N> {
     }
 }
 
+/// Returns log lines without the places at which failed tasks were spawned.
+pub fn without_spawn_sites(logs: Vec<String>) -> Vec<String> {
+    logs.into_iter().map(|line| line.split(" (spawned at ").next().unwrap().to_owned()).collect()
+}
+
 pub const INIT_OK: &str = r#"{"src":"n1","dest":"c0","body":{"type":"init_ok","msg_id":0,"in_reply_to":1}}"#;

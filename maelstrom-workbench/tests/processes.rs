@@ -86,6 +86,7 @@ fn main() {
         startup::requests_wait_for_a_restarted_node,
         mistakes::mistakes_in_the_handshake_are_named,
         mistakes::a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_none,
+        mistakes::a_crash_at_the_start_is_not_blamed_on_a_busy_machine,
         mistakes::nodes_that_compute_at_their_start_do_not_use_up_its_time,
         mistakes::a_wait_for_a_processor_is_no_mistake_at_a_restart,
         mistakes::a_node_that_the_terminal_has_stopped_is_named_and_not_waited_for,

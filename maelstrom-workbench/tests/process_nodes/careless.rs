@@ -78,6 +78,7 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
             eprintln!("python3: can't open file 'node.py': No such file or directory");
             process::exit(2);
         }
+        "deadlocks after a call" => send(name, "lin-kv", &json!({"type": "read", "key": 0, "msg_id": 1})),
         "waits in its loop" => {
             send(name, "lin-kv", &json!({"type": "read", "key": 0, "msg_id": 1}));
             thread::sleep(FOR_EVER);

@@ -1,13 +1,17 @@
 //! Each way to get the protocol slightly wrong is named, with its fix.
 
-use std::env;
+use std::{
+    env,
+    sync::{Arc, Once},
+    thread,
+};
 
 use expect_test::expect;
 use maelstrom_workbench::{
     __private::WarningKind,
-    OperationErrors,
+    OperationErrors, RunObserver,
     cluster::ClusterOptions,
-    journal::EventKind,
+    journal::{Event, EventKind},
     nemesis::Nemesis,
     process::{Outcome, Processes},
     workload::{Broadcast, Echo, Workload},
@@ -124,6 +128,26 @@ pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_no
 
     let first = problems(with_mistake)[0];
     assert!(first.starts_with("n0 replied to c0 without `in_reply_to`"), "{first}");
+}
+
+/// Blocks the workbench at the first message, as a busy machine may.
+#[derive(Debug)]
+struct StallsAtStart(Once);
+
+impl RunObserver for StallsAtStart {
+    fn message(&self, _: &Event) {
+        self.0.call_once(|| thread::sleep(ms(2_000)));
+    }
+}
+
+pub(crate) fn a_crash_at_the_start_is_not_blamed_on_a_busy_machine() {
+    let fell_behind = |mistake: &&str| {
+        let observer = Some(Arc::new(StallsAtStart(Once::new())) as _);
+        let outcome = run_on(ClusterOptions { observer, ..options(1) }, mistake, "init");
+
+        outcome.run.warning(WarningKind::FellBehind).is_some()
+    };
+    assert_eq!(side_by_side(&["misses a file", "keeps the type", "none"], fell_behind), [false, true, true]);
 }
 
 pub(crate) fn nodes_that_compute_at_their_start_do_not_use_up_its_time() {
@@ -260,6 +284,7 @@ pub(crate) fn mistakes_in_handlers_are_named() {
     let mistakes = [
         "none",
         "has no handler",
+        "deadlocks after a call",
         "has a null msg_id",
         "keeps the type",
         "has no error code",
@@ -280,6 +305,8 @@ pub(crate) fn mistakes_in_handlers_are_named() {
           nothing
         has no handler: unknown
           no node replied to any `echo` request: add a handler that replies `echo_ok`, if there is none
+        deadlocks after a call: unknown
+          no node replied to any `echo` request, although n0 called lin-kv after it got one: check that the handler gets that reply, and then replies `echo_ok`. It deadlocks if it waits while it holds a lock that the reply needs
         has a null msg_id: invalid
           malformed reply: its `msg_id` is null: make it an integer, or leave it out
         keeps the type: invalid

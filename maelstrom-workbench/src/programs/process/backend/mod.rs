@@ -239,6 +239,11 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
     }
 
     fn report_lag(&mut self) {
+        // A busy machine does not explain a crash at the start, and such a run has no latencies to distort.
+        if !self.crashes.is_empty() && !self.cluster.has_begun() {
+            return;
+        }
+
         for NodeSlot { process, .. } in self.nodes.iter().filter(|slot| slot.state == State::Alive) {
             self.lag
                 .starved(&process.name, process.group.and_then(time_without_processor).unwrap_or_default());

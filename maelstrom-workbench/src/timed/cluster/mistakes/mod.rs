@@ -38,7 +38,7 @@ use self::{
     invalid_line::InvalidLines,
     peers::PeerCalls,
     replies::Replies,
-    silence::{Request, Silence},
+    silence::{Request, ServiceCall, Silence},
     unreadable::Unreadable,
 };
 use super::{
@@ -140,10 +140,13 @@ impl Mistakes {
         body: &Value,
         network: &Network,
     ) {
-        if network.is_node(message.src)
-            && let Some(mistake) =
-                messages::check_service_request(message.src.0, network.name(message.dest), body)
-        {
+        if !network.is_node(message.src) {
+            return;
+        }
+
+        let (node, service) = (message.src.0, network.name(message.dest));
+        self.silence.called_service(node, service);
+        if let Some(mistake) = messages::check_service_request(node, service, body) {
             self.add(now, mistake.shown_by(&message.line));
         }
     }
@@ -218,16 +221,22 @@ impl Mistakes {
     }
 
     /// Warns of the types of requests that got no reply in a whole run without faults, unless something else explains it.
-    pub(crate) fn warn_of_unanswered_types(&self, recording: &mut Recording) {
+    pub(crate) fn warn_of_unanswered_types(&self, config: &ClusterOptions, recording: &mut Recording) {
         let is_explained = !self.found.is_empty() || recording.has_problems();
         if is_explained || !self.has_maelstroms_workload {
             return;
         }
 
         for kind in self.silence.unanswered_types() {
-            recording.remark(format!(
-                "no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none"
-            ));
+            let advice = match self.silence.call_after(kind) {
+                Some(ServiceCall { node, service }) => format!(
+                    ", although {} called {service} after it got one: check that the handler gets that reply, and then replies `{kind}_ok`. \
+                     It deadlocks if it waits while it holds a lock that the reply needs",
+                    config.nodes[*node]
+                ),
+                None => format!(": add a handler that replies `{kind}_ok`, if there is none"),
+            };
+            recording.remark(format!("no node replied to any `{kind}` request{advice}"));
         }
     }
 

@@ -27,6 +27,17 @@ pub(crate) struct Silence {
     answered: BTreeSet<String>,
     /// The requests without a reply, by client and `msg_id`. Only those are kept whose node or type was still silent.
     unanswered: BTreeMap<(Address, u64), Request>,
+    /// The type of each node's latest request, if that type was still silent.
+    latest: BTreeMap<usize, String>,
+    /// The first call of a service that has followed a request of each such type.
+    calls: BTreeMap<String, ServiceCall>,
+}
+
+/// A node's request to a service, such as `lin-kv`.
+#[derive(Debug)]
+pub(crate) struct ServiceCall {
+    pub(crate) node: usize,
+    pub(crate) service: String,
 }
 
 /// A request of an operation.
@@ -47,6 +58,12 @@ enum Silent<'s> {
 
 impl Silence {
     pub(crate) fn requested(&mut self, client: Address, msg_id: u64, request: Request) {
+        if self.answered.contains(&request.kind) {
+            self.latest.remove(&request.node);
+        } else {
+            self.latest.insert(request.node, request.kind.clone());
+        }
+
         if !self.repliers.contains(&request.node) || !self.answered.contains(&request.kind) {
             self.unanswered.insert((client, msg_id), request);
         }
@@ -66,6 +83,18 @@ impl Silence {
         if let Some(request) = msg_id.and_then(|msg_id| self.unanswered.remove(&(client, msg_id))) {
             self.answered.insert(request.kind);
         }
+    }
+
+    /// Records a node's request to a service, which suggests that a handler has begun to serve the node's latest request.
+    pub(crate) fn called_service(&mut self, node: usize, service: &str) {
+        if let Some(kind) = self.latest.remove(&node) {
+            self.calls.entry(kind).or_insert_with(|| ServiceCall { node, service: service.to_owned() });
+        }
+    }
+
+    /// Returns a call of a service that has followed a request of this type.
+    pub(crate) fn call_after(&self, kind: &str) -> Option<&ServiceCall> {
+        self.calls.get(kind)
     }
 
     /// Returns the types of which there were requests, but no reply.

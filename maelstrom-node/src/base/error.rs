@@ -304,6 +304,12 @@ impl Error {
         })
     }
 
+    /// Appends a sentence to the text.
+    pub(crate) fn with_advice(mut self, advice: impl fmt::Display) -> Self {
+        self.0.text = format!("{}. {advice}", self.0.text);
+        self
+    }
+
     /// Returns error 13 with the code and the text of this error.
     pub(crate) fn into_crash(self) -> Self {
         Self::crash(&self).with_origin(self.0.origin)

@@ -6,6 +6,7 @@
 //! | --- | --- |
 //! | [`wire`] | messages and their JSON; `message.rs` has `Message::into_reply` |
 //! | [`error`] | errors with Maelstrom's codes |
+//! | [`error_origin`] | where an error arose, for log lines and advice |
 //! | [`limits`] | how large input can make a node's buffers and queues |
 //! | [`logging`] | sends the events of the crates `log` and `tracing` to a node's log |
 //! | [`own_time`] | measures time without the delays of a busy machine |

@@ -96,6 +96,7 @@ impl AnyEngine {
 
     fn end_input(&mut self, now: Duration) {
         self.runtime().finish_startup();
+        self.runtime().abandon_object();
         self.runtime().calls.close();
         match self.phase {
             Phase::Running => {

@@ -12,12 +12,14 @@
 //! | [`part`], [`protocol`] | a node within another node, and a set of messages that several nodes can handle |
 //! | [`checks`] | invariants, and what else a test checks after each handler |
 //! | [`description`] | a node's messages as data, for `describe`, derived tests and OpenAPI |
+//! | [`advice`] | how to fix a handler that can't read its message |
 //! | [`event_name`] | the name of an event's handler, for warnings, notices and hosts |
 //! | [`any_node`], [`participant`] | a node without its type, and typed calls to such a node |
 //!
 //! These modules import each other, because their types are defined by each other. A `Node` has handlers that take a `Context`,
 //! and a `Context` returns the node's client. A part is itself a node, and a transaction undoes the durable fields of all parts.
 
+mod advice;
 pub(crate) mod any_node;
 pub(crate) mod atomic;
 pub(crate) mod checks;

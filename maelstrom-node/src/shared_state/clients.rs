@@ -26,6 +26,11 @@ impl Identity {
 
         (has_form || is_starter) && !self.node_ids.contains(name)
     }
+
+    /// Returns whether a test or a person has started the node, as opposed to a host or a wrapper. Then its author reads its replies.
+    pub(crate) fn is_under_test(&self) -> bool {
+        self.deployment.is_none() && self.starter != self.id
+    }
 }
 
 impl Runtime {

@@ -3,7 +3,7 @@
 //! A correct node meets the following, so they are not reported:
 //!
 //! - A reply whose call has ended, by a timeout, a quorum or a restart. A duplicate or an unknown `in_reply_to` looks the same.
-//! - The return value of an `#[rpc]` whose message has no `msg_id`, and `ctx.reply` to such a message in a `#[fallback]`.
+//! - The return value of an `#[rpc]` that a peer has sent without a `msg_id`, and `ctx.reply` to any such message in a `#[fallback]`.
 //! - The messages of an atomic handler that fails, and those that arrive during a shutdown.
 //! - Whatever the sender learns from an error reply, such as a request without a handler, or a `Reply` that was dropped.
 
@@ -32,6 +32,10 @@ pub const BEGINNINGS: [&str; 12] = [
     "refused a reliable message from ",
     "ignored a line that ",
 ];
+
+/// The first line that a node needs, for those who type its input.
+pub(crate) const EXAMPLE_INIT: &str =
+    r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
 
 /// Why a message or a reply was dropped. `kind` is the type of the message.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,6 +66,10 @@ pub(crate) enum Dropped {
     RequestToMessage {
         kind: &'static str,
     },
+    /// A client has sent `init` or the message of an `#[rpc]` without a `msg_id`.
+    RequestWithoutId {
+        kind: SmolStr,
+    },
     UnsentCall {
         kind: SmolStr,
     },
@@ -88,6 +96,8 @@ pub(crate) enum Dropped {
         fault: String,
         excerpt: String,
     },
+    /// A JSON object is spread over several lines of the input.
+    SeveralLines,
     WithoutInit {
         messages: usize,
     },
@@ -104,6 +114,8 @@ impl Runtime {
             | Dropped::ReplyOfOtherNode { .. }
             | Dropped::HandlerOfReply { .. }
             | Dropped::RequestToMessage { .. }
+            | Dropped::RequestWithoutId { .. }
+            | Dropped::SeveralLines
             | Dropped::UnsentCall { .. } => self.hint(&Hint::Dropped(dropped)),
 
             Dropped::SecondReply { .. }
@@ -144,7 +156,10 @@ impl fmt::Display for Dropped {
                 "a reply was dropped: `ctx.reply` has no request in a task, a timer or an event. In the handler, pass the `Later` of \
                  `ctx.later()` to `ctx.reply_later`, and complete its `Reply` in the task",
             ),
-            Self::SecondReply { to } => write!(f, "dropped a second reply to {to}"),
+            Self::SecondReply { to } => write!(
+                f,
+                "dropped a second reply to {to}: a request has only one. An `#[rpc]` replies with its return value, so it needs no `ctx.reply`"
+            ),
             Self::LongReply { to, cause } => write!(f, "a reply to {to} was not sent: {cause}"),
             Self::ReplyOfOtherNode { called, sender } => write!(
                 f,
@@ -160,6 +175,10 @@ impl fmt::Display for Dropped {
                 f,
                 "a request gets no reply: `{kind}` has a `msg_id`, but its handler is a one-way `#[message]`. To reply, use `#[rpc]`"
             ),
+            Self::RequestWithoutId { kind } => write!(
+                f,
+                "`{kind}` gets no reply, because it has no `msg_id`: add one to its body, as in `\"msg_id\": 1`"
+            ),
             Self::UnsentCall { kind } => write!(
                 f,
                 "a call was never sent: `{kind}` was dropped before it was awaited. If you meant to send it, await it. In a handler \
@@ -172,6 +191,11 @@ impl fmt::Display for Dropped {
                 write!(f, "refused a reliable message from {sender}: {cause}")
             }
             Self::UnreadableLine { fault, excerpt } => write!(f, "ignored a line that {fault}: {excerpt}"),
+            Self::SeveralLines => write!(
+                f,
+                "ignored JSON that is spread over several lines: a message must be on one line, as in {EXAMPLE_INIT}. `jq -c` converts a file \
+                 to that form"
+            ),
             Self::WithoutInit { messages } => {
                 write!(f, "the input ended without `init`; messages dropped: {messages}")
             }

@@ -8,7 +8,12 @@ use std::{
     fmt,
 };
 
-use super::{Runtime, dropped::Dropped};
+use smol_str::SmolStr;
+
+use super::{
+    Runtime,
+    dropped::{Dropped, EXAMPLE_INIT},
+};
 
 /// The type of an untyped call may come from the node's input, so there may be any number of hints.
 const MAX_HINTS: usize = 100;
@@ -25,8 +30,24 @@ pub(crate) struct Hints {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Hint {
     Dropped(Dropped),
-    UnlistedGossip { owner: &'static str, state: &'static str },
-    BrokenByLoaded { invariant: String },
+    UnlistedGossip {
+        owner: &'static str,
+        state: &'static str,
+    },
+    BrokenByLoaded {
+        invariant: String,
+    },
+    /// A client has sent a message before any `init`.
+    BeforeInit,
+    /// The handler of `kind` returns a type without fields, which an alias or a type parameter has hidden from the macro.
+    UnnamedValue {
+        kind: SmolStr,
+    },
+    /// How the node's author can fix the refusal of messages of the type `kind`.
+    Advice {
+        kind: SmolStr,
+        advice: String,
+    },
 }
 
 impl Runtime {
@@ -36,13 +57,27 @@ impl Runtime {
             return;
         }
 
-        let is_certain = matches!(hint, Hint::Dropped(Dropped::Acknowledgement { .. }));
         if self.hints.go_to_stderr.get() {
             eprintln!("{hint}");
         }
-        if is_certain || !self.hints.go_to_stderr.get() {
+        if hint.is_certain() || !self.hints.go_to_stderr.get() {
             self.log(hint);
         }
+    }
+}
+
+impl Hint {
+    /// Returns whether a message or a reply was lost to a mistake, in the node or in its input.
+    fn is_certain(&self) -> bool {
+        matches!(
+            self,
+            Self::Advice { .. }
+                | Self::Dropped(
+                    Dropped::Acknowledgement { .. }
+                        | Dropped::RequestWithoutId { .. }
+                        | Dropped::SeveralLines
+                )
+        )
     }
 }
 
@@ -66,6 +101,14 @@ impl fmt::Display for Hint {
                 f,
                 "`#[loaded]` has broken the invariant `{invariant}`, whose `before` had the stored data"
             ),
+            Self::BeforeInit => {
+                write!(f, "messages wait until the node has got its `init`: send {EXAMPLE_INIT}")
+            }
+            Self::UnnamedValue { kind } => write!(
+                f,
+                "the reply to `{kind}` has its value in the field `$value`: to name that field, use `#[rpc(reply(name))]`"
+            ),
+            Self::Advice { kind, advice } => write!(f, "refused `{kind}`. {advice}"),
         }
     }
 }

@@ -15,6 +15,7 @@ pub(crate) mod identity;
 pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod log;
+mod multiline;
 pub(crate) mod observed;
 pub(crate) mod output;
 pub(crate) mod payload_check;
@@ -41,9 +42,9 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 
 use self::{
     backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, hints::Hints, identity::Identity,
-    keys::Keys, links::Links, log::Log, observed::Observed, output::Output, pending_calls::PendingCalls,
-    sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps,
-    transactions::Transactions, waiters::Waiters,
+    keys::Keys, links::Links, log::Log, multiline::OpenObject, observed::Observed, output::Output,
+    pending_calls::PendingCalls, sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks,
+    time_jumps::TimeJumps, transactions::Transactions, waiters::Waiters,
 };
 pub use self::{backoff::Backoff, sleep::Sleep};
 use crate::{
@@ -105,6 +106,7 @@ pub(crate) struct Input {
     /// The length of the last line that was passed to a handler.
     pub(crate) bytes: Cell<usize>,
     pub(crate) backlog: Backlog,
+    open_object: OpenObject,
 }
 
 /// See the methods of [`EngineOptions`](crate::engine::EngineOptions).

@@ -140,7 +140,7 @@ fn each_kind_of_unsent_call_is_named_once() {
     let of_peers = ["call", "calls", "all", "replies", "untyped"].map(|what| (what, "share"));
 
     for (what, kind) in of_peers.into_iter().chain([("read", "read"), ("update", "update")]) {
-        let logs = logged("c1", &json!({"type": "discard", "what": what}));
+        let logs = logged("c1", &json!({"type": "discard", "what": what, "msg_id": 2}));
 
         assert_eq!(logs.len(), 1, "{what}: {logs:?}");
         assert!(logs[0].starts_with(&format!("a call was never sent: `{kind}` ")), "{logs:?}");
@@ -149,7 +149,7 @@ fn each_kind_of_unsent_call_is_named_once() {
 
 #[test]
 fn a_call_that_has_begun_may_be_dropped() {
-    assert_eq!(logged("c1", &json!({"type": "cancel"})), [""; 0]);
+    assert_eq!(logged("c1", &json!({"type": "cancel", "msg_id": 2})), [""; 0]);
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn a_panic_or_a_stop_may_drop_a_call() {
     assert!(!logs.concat().contains("never sent"), "{logs:?}");
 
     let mut host = Host::<Learner>::ready();
-    host.body(r#"{"type":"prepare","panics":false}"#);
+    host.body(r#"{"type":"prepare","panics":false,"msg_id":2}"#);
     host.engine.shutdown(Duration::ZERO);
     host.at(2_000);
 
@@ -219,7 +219,9 @@ fn a_reply_that_the_sender_of_a_one_way_message_may_miss_is_named_once() {
 fn a_handler_may_serve_requests_and_one_way_messages() {
     for sender in ["c1", "n2"] {
         for kind in ["answer", "share"] {
-            assert_eq!(logged(sender, &json!({"type": kind})), [""; 0]);
+            let is_request_of_client = (sender, kind) == ("c1", "share");
+
+            assert_eq!(logged(sender, &json!({"type": kind})).len(), usize::from(is_request_of_client));
             assert_eq!(logged(sender, &json!({"type": kind, "msg_id": 2})), [""; 0]);
         }
     }
@@ -228,7 +230,9 @@ fn a_handler_may_serve_requests_and_one_way_messages() {
 #[test]
 fn a_deferred_second_reply_is_named() {
     let logs = logged("c1", &json!({"type": "answer_and_defer", "msg_id": 2}));
-    assert_eq!(logs, ["dropped a second reply to c1"; 2]);
+    let expected = "dropped a second reply to c1: a request has only one. An `#[rpc]` replies with its return value, so it needs no `ctx.reply`";
+
+    assert_eq!(logs, [expected; 2]);
 }
 
 #[test]

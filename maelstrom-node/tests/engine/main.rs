@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod advice;
 mod async_bounds;
 mod async_handlers;
 mod awaited_replies;
@@ -14,6 +15,7 @@ mod event_names;
 mod failed_tasks;
 mod handles;
 mod handshake;
+mod handwritten_input;
 mod hints;
 mod keyed_refusals;
 mod keys;

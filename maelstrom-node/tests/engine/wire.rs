@@ -448,7 +448,12 @@ fn a_second_reply_is_dropped() {
     let mut host = Host::<Proxy>::ready();
     let lines = host.body(r#"{"type":"twice","msg_id":2}"#);
     assert_eq!(lines, [r#"{"src":"n1","dest":"c1","body":{"type":"first","msg_id":1,"in_reply_to":2}}"#]);
-    assert_eq!(host.logs(), ["dropped a second reply to c1"]);
+    assert_eq!(
+        host.logs(),
+        [
+            "dropped a second reply to c1: a request has only one. An `#[rpc]` replies with its return value, so it needs no `ctx.reply`"
+        ]
+    );
 }
 
 #[test]

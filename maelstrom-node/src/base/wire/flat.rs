@@ -17,9 +17,9 @@ use super::{
     Encode, PayloadSerializer, RawPayload,
     decode::{CowStr, absent_field},
     encode::{RESERVED, check_unreserved, split_fields},
-    to_json,
+    field_path, to_json,
 };
-use crate::base::error::Error;
+use crate::base::{error::Error, error_origin::Origin};
 
 /// The spare field of a reply.
 const SPARE_OF_REPLY: &str = "$value";
@@ -88,19 +88,49 @@ impl<S: Serializer> PayloadSerializer<S> {
 impl RawPayload<'_> {
     /// Reads the value that a handler returned.
     pub(crate) fn returned<T: DeserializeOwned>(&self) -> Result<T, Error> {
-        self.gather(SPARE_OF_REPLY, |_| true)
+        self.gather(SPARE_OF_REPLY, |_| true, |json, error| self.malformed("", json, error))
     }
 
     /// Reads a parameter with `flatten`.
     #[doc(hidden)]
     pub fn flattened<T: DeserializeOwned>(&self, place: Place<'_>) -> Result<T, Error> {
-        match declared_names::<T>() {
-            [] => self.gather(place.spare, |name| !place.is_taken(name)),
-            own => self.gather(place.spare, |name| own.contains(&name)),
+        let own = declared_names::<T>();
+        let is_own = |name: &str| if own.is_empty() { !place.is_taken(name) } else { own.contains(&name) };
+
+        self.gather(place.spare, is_own, |json, error| {
+            self.malformed_flattened(json, error, own, serde_json::from_str::<T>("{}").err().as_ref())
+        })
+    }
+
+    /// Returns the error of a parameter with `flatten`. `own` are the fields that its type declares. An enum with a tag declares none, but
+    /// names the tag in `error_of_empty`, its error for an empty object.
+    #[cold]
+    fn malformed_flattened(
+        &self,
+        json: &str,
+        error: &serde_json::Error,
+        own: &[&'static str],
+        error_of_empty: Option<&serde_json::Error>,
+    ) -> Error {
+        let is_nested = !field_path("", json, error).is_empty();
+        let tags =
+            RESERVED.into_iter().filter(|name| error_of_empty.is_some_and(|error| is_missing(name, error)));
+        let missing = own.iter().copied().chain(tags).find(|name| !is_nested && is_missing(name, error));
+
+        match missing {
+            Some(name) if RESERVED.contains(&name) => reserved_in_parameter(self.kind(), name),
+            _ => self
+                .malformed("", json, error)
+                .with_origin(missing.map(|name| Origin::MissingFlattenedField { name })),
         }
     }
 
-    fn gather<T: DeserializeOwned>(&self, spare: &str, is_own: impl Fn(&str) -> bool) -> Result<T, Error> {
+    fn gather<T: DeserializeOwned>(
+        &self,
+        spare: &str,
+        is_own: impl Fn(&str) -> bool,
+        malformed: impl FnOnce(&str, &serde_json::Error) -> Error,
+    ) -> Result<T, Error> {
         if self.get(spare).is_some() {
             return self.field(spare);
         }
@@ -111,7 +141,7 @@ impl RawPayload<'_> {
         serde_json::Serializer::new(&mut object).collect_map(fields)?;
 
         let value = if object == b"{}" { read_empty() } else { serde_json::from_slice(&object) };
-        value.map_err(|error| self.malformed("", &String::from_utf8_lossy(&object), &error))
+        value.map_err(|error| malformed(&String::from_utf8_lossy(&object), &error))
     }
 }
 
@@ -137,6 +167,23 @@ fn reserved_in_reply<E: serde::ser::Error>(name: &str) -> E {
         "the field `{name}` is reserved by Maelstrom's protocol: put the returned value into a field of the reply, as with \
          `#[rpc(reply(value))]`"
     ))
+}
+
+fn reserved_in_parameter(kind: &str, name: &str) -> Error {
+    let fix = match name {
+        "type" => {
+            "it selects the handler, so write a handler for each variant, or use another name, as in `#[serde(tag = \"kind\")]`"
+        }
+        _ => "the runtime matches requests and replies, so remove the field",
+    };
+    Error::malformed_request(format_args!(
+        "`{kind}`: the field `{name}` is reserved by Maelstrom's protocol, so a flattened parameter never gets it: {fix}"
+    ))
+}
+
+/// Returns whether an error is the one that serde makes for this missing field. `serde_json` has no kinds of errors to compare.
+fn is_missing(name: &'static str, error: &serde_json::Error) -> bool {
+    error.to_string().starts_with(&<serde_json::Error as de::Error>::missing_field(name).to_string())
 }
 
 /// Reads a value from no fields: `None`, an empty map or struct, or a unit.

@@ -30,7 +30,7 @@ pub fn check_fields(request: &RawPayload<'_>, known: &[impl AsRef<str>]) -> Resu
 }
 
 /// Returns the least number of letters to add, remove, replace or swap with their neighbours. Case does not count.
-fn distance(one: &str, other: &str) -> usize {
+pub(crate) fn distance(one: &str, other: &str) -> usize {
     let [one, other] = [one, other].map(|name| name.to_lowercase().chars().collect::<Vec<_>>());
 
     // The distances between all beginnings of the two.

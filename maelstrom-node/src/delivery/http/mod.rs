@@ -11,7 +11,7 @@ mod head;
 
 #[cfg(feature = "schemars")]
 pub(crate) use self::answer::ERROR_STATUSES;
-pub(crate) use self::fields::FROM_HTTP;
+pub(crate) use self::fields::{FROM_HTTP, distance};
 pub use self::{
     answer::Answer,
     body::{BadCall, Fields, MAX_BODY, check_key_of, field, request_members},

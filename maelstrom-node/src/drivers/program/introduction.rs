@@ -5,7 +5,10 @@ use std::{
     io::{self, IsTerminal, Write},
 };
 
-use crate::node::{description::Description, part::Messages};
+use crate::{
+    node::{description::Description, part::Messages},
+    shared_state::dropped::EXAMPLE_INIT,
+};
 
 /// The environment variable with a file for the messages that clients can send.
 const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
@@ -13,9 +16,6 @@ const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
 pub const OPENAPI_MARK: &str = "on-request";
 /// The file in a node's directory which says that the node is building its OpenAPI document, or has ended while it did.
 pub const UNFINISHED_OPENAPI: &str = "openapi.unfinished";
-
-const INIT: &str =
-    r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
 
 /// Errors are ignored, since the node works without any of this.
 pub(super) fn introduce(messages: &'static Messages) {
@@ -27,7 +27,7 @@ pub(super) fn introduce(messages: &'static Messages) {
         let program = env::args_os().next().unwrap_or_default();
         let _ = writeln!(
             io::stderr(),
-            "This is a Maelstrom node. It waits for JSON messages on stdin, one in each line, beginning with `init`:\n  {INIT}\n\
+            "This is a Maelstrom node. It waits for JSON messages on stdin, one in each line, beginning with `init`:\n  {EXAMPLE_INIT}\n\
              To run a cluster that you can call, press Ctrl-C and use:\n  cargo workbench run --bin {}\n\
              If you have installed the workbench, write `maelstrom-workbench` in place of `cargo workbench`.",
             program.display()

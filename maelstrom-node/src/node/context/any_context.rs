@@ -17,6 +17,7 @@ use crate::{
         wire::{NodeId, RawMessage, write_json},
     },
     node::{
+        advice::advise,
         any_node::{AnyEvent, Event},
         checks::{Checks, Refusals},
         durable::Registry,
@@ -78,7 +79,7 @@ pub(crate) struct WholeNode {
     pub(crate) durable: Registry,
     /// `None` outside of tests, and if the node has nothing to check.
     pub(crate) checks: Option<Box<Checks>>,
-    is_wrapper: bool,
+    messages: &'static Messages,
 }
 
 /// Makes an event of an owner from an event of its part.
@@ -91,12 +92,12 @@ pub(crate) struct BorrowedRequest<'c> {
 }
 
 impl Shared {
-    pub(crate) fn of_node(runtime: Runtime, messages: &Messages) -> Rc<Self> {
+    pub(crate) fn of_node(runtime: Runtime, messages: &'static Messages) -> Rc<Self> {
         Rc::new_cyclic(|root| {
             let whole = WholeNode {
                 root: Weak::clone(root),
                 checks: Checks::of(root, &runtime, messages),
-                is_wrapper: messages.wrapped.is_some(),
+                messages,
                 parts: RefCell::default(),
                 uses_injectors: Cell::new(false),
                 kept_parts: RefCell::default(),
@@ -314,17 +315,20 @@ impl AnyContext {
         }
 
         match &result {
-            Ok(Ok(())) => {}
+            Ok(Ok(())) => return,
             Ok(Err(error)) => self.runtime().links.last_failure.set(Some(error.code())),
             Err(_) => self.runtime().links.last_failure.set(Some(ErrorCode::Crash)),
         }
+
+        let advised = |error| advise(self.runtime(), self.whole().messages, message, error);
+        let result = result.map(|returned| returned.map_err(advised));
         self.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
     }
 
     /// Returns `None` also in a wrapper, whose own handlers are not under test.
     #[inline]
     pub(crate) fn collector(&self) -> Option<&Collector> {
-        self.runtime().collector().filter(|_| !self.whole().is_wrapper)
+        self.runtime().collector().filter(|_| self.whole().messages.wrapped.is_none())
     }
 
     #[cold]

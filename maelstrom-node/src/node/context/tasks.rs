@@ -149,7 +149,7 @@ impl AnyContext {
 
         match result {
             _ if self.is_of_message => {
-                self.finish(result, &|| format!("handling `{name}` from {}", self.sender))
+                self.finish(result, &|| format!("handling `{name}` from {}", self.sender));
             }
             Ok(Err(error)) => self.runtime().report_dropped(Dropped::Error {
                 doing: self.handling_event(name),

@@ -123,6 +123,15 @@ impl<T: schemars::JsonSchema + ?Sized> TypeOf<T> {
     pub const SCHEMA: SchemaSource = SchemaSource(Some(schemars::SchemaGenerator::subschema_for::<T>));
 }
 
+impl Handled {
+    /// Returns whether the handler lacks `reply(…)` for a type that never has fields, such as a number or a list. The macro refuses that
+    /// unless an alias or a type parameter hides the type.
+    pub(crate) fn returns_unnamed_value(&self) -> bool {
+        let Some(Shape { fields: [field], .. }) = &self.reply else { return false };
+        field.presence == Presence::Flattened && has_no_fields((field.type_name)())
+    }
+}
+
 impl Field {
     /// Returns its type without paths and references, as in `Option<Entry>`.
     pub(super) fn shown_type(&self) -> String {
@@ -132,5 +141,19 @@ impl Field {
             pieces.filter_map(|piece| piece.rsplit("::").next()).filter(|piece| *piece != "&").collect();
 
         if self.has_own_encoding { format!("{name} in its own encoding") } else { name }
+    }
+}
+
+/// Returns whether the type with this name is a scalar, a string or a list, or an `Option` of one.
+fn has_no_fields(type_name: &str) -> bool {
+    const TYPES: [&str; 24] = [
+        "bool", "char", "f32", "f64", "i8", "i16", "i32", "i64", "i128", "isize", "u8", "u16", "u32", "u64",
+        "u128", "usize", "str", "String", "Vec", "VecDeque", "BTreeSet", "HashSet", "NodeId", "Ulid",
+    ];
+    let (path, arguments) = type_name.split_once('<').unwrap_or((type_name, ""));
+
+    match path.trim_start_matches('&').rsplit("::").next().unwrap_or_default() {
+        "Option" => has_no_fields(arguments.trim_end_matches('>')),
+        name => TYPES.contains(&name),
     }
 }

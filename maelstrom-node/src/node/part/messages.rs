@@ -177,6 +177,18 @@ impl Messages {
         self.own(kind).is_some() || self.parts.iter().any(|part| part.has_handler(kind))
     }
 
+    /// Returns the handler that the node or one of its parts has for this type, other than a fallback.
+    pub(crate) fn handler_of(&self, kind: &str) -> Option<&'static Handled> {
+        let of_part = |part: &PartMessages| part.messages.handler_of(part.strip_prefix(kind)?);
+        self.own(kind).or_else(|| self.parts.iter().find_map(of_part))
+    }
+
+    /// Returns whether a handler of the node or of its parts [returns an unnamed value](Handled::returns_unnamed_value).
+    pub(crate) fn has_unnamed_values(&self) -> bool {
+        self.handled.iter().any(Handled::returns_unnamed_value)
+            || self.parts.iter().any(|part| part.messages.has_unnamed_values())
+    }
+
     /// Returns whether the node itself or one of its parts has a durable field or a version.
     pub(crate) fn has_durable_anywhere(&self) -> bool {
         !self.durable.is_empty()

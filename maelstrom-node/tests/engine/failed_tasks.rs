@@ -123,7 +123,9 @@ struct SharedLeader;
 #[maelstrom::node]
 impl SharedLeader {
     #[rpc]
-    async fn append(&self) {}
+    async fn append(&self, ctx: &Context<Self>) {
+        ctx.sleep(Duration::ZERO).await;
+    }
 
     #[rpc(reply(site))]
     fn start(ctx: &Context<Self>) -> String {
@@ -196,12 +198,13 @@ struct Server {
 impl Server {}
 
 mod upkeep {
-    use super::{Context, Error, Result, Server};
+    use super::{Context, Duration, Error, Result, Server};
 
     #[maelstrom::handlers]
     impl Server {
         #[every(14s)]
-        async fn compact(_ctx: &Context<Self>) -> Result<()> {
+        async fn compact(ctx: &Context<Self>) -> Result<()> {
+            ctx.sleep(Duration::ZERO).await;
             Err(Error::abort("no space"))
         }
     }

@@ -35,8 +35,8 @@ impl Log {
     }
 
     #[rpc]
-    fn end() -> Option<Offset> {
-        Some(7)
+    fn end(of_empty_log: Option<bool>) -> Option<Offset> {
+        of_empty_log.is_none().then_some(7)
     }
 
     #[rpc]

@@ -2,19 +2,12 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{Context, Handle, NodeId, Result, rand::RngExt};
+use maelstrom::{Context, NodeId, Result, rand::RngExt};
 
 use super::{
     ELECTION_TIMEOUT, Entry, Index, Raft, RaftEvent, Rules, StateMachine, Term,
     state::{Leadership, Progress, Role},
 };
-
-/// The arguments of `RequestVote`.
-struct Candidacy {
-    term: Term,
-    last_log_index: Index,
-    last_log_term: Term,
-}
 
 #[maelstrom::handlers]
 impl<S: StateMachine, R: Rules> Raft<S, R> {
@@ -43,34 +36,27 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
     /// Starts an election: votes for this node in a new term, and requests votes from all others.
     #[event]
-    async fn election_timeout(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
-        let Candidacy { term, last_log_index, last_log_term } =
-            node.with(|raft| raft.become_candidate(ctx))?;
-
-        let mut votes = ctx.peers(ctx.others()).request_vote(term, last_log_index, last_log_term).replies();
-        while let Some((voter, vote)) = votes.next().await {
-            // A node that does not reply is asked again in the next term.
-            let Ok((current_term, vote_granted)) = vote else { continue };
-
-            node.with(|raft| raft.observe(ctx, current_term))?;
-            if vote_granted {
-                node.with(|raft| raft.count_vote(ctx, &voter, term))?;
-            }
-        }
-        Ok(())
-    }
-
-    fn become_candidate(&mut self, ctx: &Context<Self>) -> Result<Candidacy> {
+    fn election_timeout(&mut self, ctx: &Context<Self>) -> Result<()> {
         let term = self.state.term + 1;
-        let log = &self.state.log;
-        let candidacy = Candidacy { term, last_log_index: log.last_index(), last_log_term: log.last_term() };
+        let (last_log_index, last_log_term) = (self.state.log.last_index(), self.state.log.last_term());
 
         self.state.vote(ctx, term, Some(ctx.id().clone()))?;
         self.state.role = Role::Candidate { votes: BTreeSet::new() };
         self.reset_election_timer(ctx);
-
         self.count_vote(ctx, ctx.id(), term)?;
-        Ok(candidacy)
+
+        let votes = ctx.peers(ctx.others()).request_vote(term, last_log_index, last_log_term);
+        votes.on_reply(move |raft, ctx, vote| {
+            // A node that does not reply is asked again in the next term.
+            let Ok((current_term, vote_granted)) = vote else { return Ok(()) };
+
+            raft.observe(ctx, current_term)?;
+            if vote_granted {
+                raft.count_vote(ctx, ctx.sender(), term)?;
+            }
+            Ok(())
+        });
+        Ok(())
     }
 
     /// Counts a vote that was requested in the term `asked_in`. With a majority, this node becomes the leader.

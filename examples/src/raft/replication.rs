@@ -2,19 +2,12 @@
 
 use std::time::Duration;
 
-use maelstrom::{Call, Context, Handle, NodeId, Result, reply};
+use maelstrom::{Context, NodeId, Result};
 
 use super::{
     ELECTION_TIMEOUT, Entry, HEARTBEAT, Index, Raft, Rules, StateMachine, Term,
     state::{Progress, Role},
 };
-
-/// A request to a follower, with the leader's term and the time when it was sent.
-struct Exchange {
-    term: Term,
-    began: Duration,
-    call: Call<AppendEntriesOk, reply::Fields<3>>,
-}
 
 /// The term, whether it succeeded, and the index from which the follower needs entries.
 type AppendEntriesOk = (Term, bool, Index);
@@ -52,47 +45,51 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         Ok((term, true, last_new + 1))
     }
 
+    /// Sends heartbeats to followers without a recent request, so that they do not start elections (§5.2).
+    #[every(HEARTBEAT)]
+    pub(super) fn heartbeat(&mut self, ctx: &Context<Self>) {
+        let long_ago = ctx.now().saturating_sub(HEARTBEAT);
+        self.replicate_to(ctx, |follower| follower.asked.is_none_or(|asked| asked <= long_ago));
+    }
+
     /// Sends a request to every follower for which `needs_one` holds.
-    pub(super) fn replicate_to(&self, ctx: &Context<Self>, needs_one: impl Fn(&Progress) -> bool) {
+    fn replicate_to(&mut self, ctx: &Context<Self>, needs_one: impl Fn(&Progress) -> bool) {
         let Role::Leader(leadership) = &self.state.role else { return };
-        for (follower, _) in leadership.followers.iter().filter(|(_, progress)| needs_one(progress)) {
-            let follower = follower.clone();
-            ctx.spawn(async move |node, ctx| Self::replicate(&node, &ctx, &follower).await);
+        let needy = leadership.followers.iter().filter(|(_, progress)| needs_one(progress));
+
+        for follower in needy.map(|(follower, _)| follower.clone()).collect::<Vec<_>>() {
+            self.replicate(ctx, &follower);
         }
     }
 
-    /// Sends requests to a follower until it has all entries. Those that are appended in the meantime are sent together
-    /// in the next request.
-    async fn replicate(node: &Handle<Self>, ctx: &Context<Self>, follower: &NodeId) -> Result<()> {
-        while let Some(exchange) = node.with(|raft| raft.append_entries_to(ctx, follower)) {
-            // After a lost message, the next heartbeat sends the entries again.
-            let Ok(reply) = exchange.call.await else { break };
-
-            node.with(|raft| raft.observe(ctx, reply.0))?;
-            if !node.with(|raft| raft.take_reply(ctx, follower, exchange.term, exchange.began, reply)) {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns the request to a follower with the entries that it needs, or `None` if this node is not the leader.
-    fn append_entries_to(&mut self, ctx: &Context<Self>, follower: &NodeId) -> Option<Exchange> {
-        let Role::Leader(leadership) = &mut self.state.role else { return None };
-        let progress = leadership.followers.get_mut(follower)?;
+    /// Sends a follower the entries that it needs, and repeats that after each reply until it has all entries. Entries that are
+    /// appended in the meantime are sent together in the next request.
+    fn replicate(&mut self, ctx: &Context<Self>, follower: &NodeId) {
+        let Role::Leader(leadership) = &mut self.state.role else { return };
+        let Some(progress) = leadership.followers.get_mut(follower) else { return };
 
         let term = self.state.term;
         let began = ctx.now();
         progress.asked = Some(began);
 
         let prev_log_index = progress.next_index - 1;
-        let prev_log_term = self.state.log.term(prev_log_index)?;
+        let Some(prev_log_term) = self.state.log.term(prev_log_index) else { return };
         let is_responsive = began < progress.confirmed + ELECTION_TIMEOUT.end;
         let entries = self.state.log.batch_after(prev_log_index, is_responsive);
 
         let peer = ctx.peer(follower);
         let call = peer.append_entries(term, prev_log_index, prev_log_term, entries, self.state.commit_index);
-        Some(Exchange { term, began, call })
+
+        call.on_reply(move |raft, ctx, reply| {
+            // After a lost message, the next heartbeat sends the entries again.
+            let Ok(reply) = reply else { return Ok(()) };
+
+            raft.observe(ctx, reply.0)?;
+            if raft.take_reply(ctx, ctx.sender(), term, began, reply) {
+                raft.replicate(ctx, ctx.sender());
+            }
+            Ok(())
+        });
     }
 
     /// Handles the reply of a follower, if this node is still the leader of that term. Returns whether to send another
@@ -165,12 +162,5 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             });
             Ok(())
         });
-    }
-
-    /// Sends heartbeats to followers without a recent request, so that they do not start elections (§5.2).
-    #[every(HEARTBEAT)]
-    pub(super) fn heartbeat(&self, ctx: &Context<Self>) {
-        let long_ago = ctx.now().saturating_sub(HEARTBEAT);
-        self.replicate_to(ctx, |follower| follower.asked.is_none_or(|asked| asked <= long_ago));
     }
 }

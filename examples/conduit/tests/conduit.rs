@@ -17,8 +17,8 @@ fn the_site_is_sound() {
 #[test]
 fn users_see_and_change_only_what_they_should() -> Result<(), CallError<Refusal>> {
     TestNode::<Conduit>::new("n1", ["n1"]).run(async |node| {
-        let ada = node.users().register("ada@example.org".into(), "ada".into(), "hash".into()).await?.token;
-        let bob = node.users().register("bob@example.org".into(), "bob".into(), "hash".into()).await?.token;
+        let ada = node.register("ada@example.org".into(), "ada".into(), "hash".into()).await?.token;
+        let bob = node.register("bob@example.org".into(), "bob".into(), "hash".into()).await?.token;
 
         for (token, title, tag) in
             [(&ada, "A", "tea"), (&ada, "B", "rust"), (&bob, "C", "tea"), (&ada, "D", "tea")]
@@ -29,22 +29,19 @@ fn users_see_and_change_only_what_they_should() -> Result<(), CallError<Refusal>
                 body: "…".into(),
                 tag_list: vec![tag.into()],
             };
-            node.articles().create_article(token, draft).await?;
+            node.create_article(token, draft).await?;
         }
 
         let filter = Filter { tag: Some("tea".into()), author: Some("ada".into()), favorited: None };
-        let page = node.lists().list_articles(None, filter, Window::default()).await?;
+        let page = node.list_articles(None, filter, Window::default()).await?;
         assert!(page.articles.iter().map(|article| &article.title).eq(["D", "A"]));
 
-        let refused = node.articles().delete_article(&bob, &page.articles[0].slug).await;
+        let refused = node.delete_article(&bob, &page.articles[0].slug).await;
         assert!(matches!(refused, Err(CallError::Handler(Refusal::Forbidden))));
 
-        let second = node.users().login("ada@example.org", "hash").await?.token;
-        node.users().update_user(&second, UserChanges::default(), Some("new".into())).await?;
-        assert!(matches!(
-            node.users().current_user(&ada).await,
-            Err(CallError::Handler(Refusal::Unauthorized))
-        ));
+        let second = node.login("ada@example.org", "hash").await?.token;
+        node.update_user(&second, UserChanges::default(), Some("new".into())).await?;
+        assert!(matches!(node.current_user(&ada).await, Err(CallError::Handler(Refusal::Unauthorized))));
         Ok(())
     })
 }

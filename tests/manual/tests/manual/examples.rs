@@ -85,9 +85,9 @@ mod handlers_macro {
     fn the_module_adds_a_request_and_an_event() {
         let mut node = TestNode::<Bank>::new("n1", ["n1"]);
         node.run(async |bank| bank.deposit(200).await).unwrap();
-        assert_eq!(node.run(async |bank| bank.interest().due().await).unwrap(), 2);
+        assert_eq!(node.run(async |bank| bank.due().await).unwrap(), 2);
 
-        node.inject(BankEvent::Interest(interest::BankEvent::Pay));
+        node.inject(BankEvent::Pay);
         assert_eq!(node.state().balance, 202);
     }
 }
@@ -293,7 +293,7 @@ mod handlers {
     #[test]
     fn a_module_adds_to_the_client_but_not_to_the_type() -> Result<()> {
         let mut node = TestNode::<Library>::new("n1", ["n1"]);
-        node.run(async |library| library.lending().lend("Emma".into(), "Ada".into()).await)?;
+        node.run(async |library| library.lend("Emma".into(), "Ada".into()).await)?;
         node.request(json!({"type": "lend", "book": "Ulysses", "reader": "Bob"}))?;
 
         assert_eq!(node.state().loans.len(), 2);

@@ -27,19 +27,17 @@ pub(crate) async fn list(
     Query(filter): Query<Filter>,
     Query(window): Query<Window>,
 ) -> Reply {
-    let page = service
-        .call(async move |node| node.lists().list_articles(Some(&token), filter, window).await)
-        .await?;
+    let page = service.call(async move |node| node.list_articles(Some(&token), filter, window).await).await?;
     Ok(Json(json!(page)))
 }
 
 pub(crate) async fn feed(service: Service, Token(token): Token, Query(window): Query<Window>) -> Reply {
-    let page = service.call(async move |node| node.lists().feed(&token, window).await).await?;
+    let page = service.call(async move |node| node.feed(&token, window).await).await?;
     Ok(Json(json!(page)))
 }
 
 pub(crate) async fn tags(service: Service) -> Reply {
-    let tags = service.call(async |node| node.lists().tags().await).await?;
+    let tags = service.call(async |node| node.tags().await).await?;
     Ok(Json(json!({"tags": tags})))
 }
 
@@ -48,13 +46,12 @@ pub(crate) async fn create(
     Token(token): Token,
     Json(body): Json<Wrapped<Draft>>,
 ) -> Result<impl IntoResponse, Failure> {
-    let article =
-        service.call(async move |node| node.articles().create_article(&token, body.content).await).await?;
+    let article = service.call(async move |node| node.create_article(&token, body.content).await).await?;
     Ok((StatusCode::CREATED, Json(json!({"article": article}))))
 }
 
 pub(crate) async fn get(service: Service, Token(token): Token, Path(slug): Path<String>) -> Reply {
-    let article = service.call(async move |node| node.articles().article(Some(&token), &slug).await).await?;
+    let article = service.call(async move |node| node.article(Some(&token), &slug).await).await?;
     Ok(Json(json!({"article": article})))
 }
 
@@ -64,14 +61,13 @@ pub(crate) async fn update(
     Path(slug): Path<String>,
     Json(body): Json<Wrapped<ArticleChanges>>,
 ) -> Reply {
-    let article = service
-        .call(async move |node| node.articles().update_article(&token, &slug, body.content).await)
-        .await?;
+    let article =
+        service.call(async move |node| node.update_article(&token, &slug, body.content).await).await?;
     Ok(Json(json!({"article": article})))
 }
 
 pub(crate) async fn delete(service: Service, Token(token): Token, Path(slug): Path<String>) -> Reply {
-    service.call(async move |node| node.articles().delete_article(&token, &slug).await).await?;
+    service.call(async move |node| node.delete_article(&token, &slug).await).await?;
     Ok(Json(json!({})))
 }
 
@@ -80,14 +76,12 @@ pub(crate) async fn favorite<const FAVORITED: bool>(
     Token(token): Token,
     Path(slug): Path<String>,
 ) -> Reply {
-    let article =
-        service.call(async move |node| node.articles().favorite(&token, &slug, FAVORITED).await).await?;
+    let article = service.call(async move |node| node.favorite(&token, &slug, FAVORITED).await).await?;
     Ok(Json(json!({"article": article})))
 }
 
 pub(crate) async fn comments(service: Service, Token(token): Token, Path(slug): Path<String>) -> Reply {
-    let comments =
-        service.call(async move |node| node.comments().list_comments(Some(&token), &slug).await).await?;
+    let comments = service.call(async move |node| node.list_comments(Some(&token), &slug).await).await?;
     Ok(Json(json!({"comments": comments})))
 }
 
@@ -99,8 +93,7 @@ pub(crate) async fn add_comment(
 ) -> Reply {
     let text = body.content.body;
 
-    let comment =
-        service.call(async move |node| node.comments().add_comment(&token, &slug, text).await).await?;
+    let comment = service.call(async move |node| node.add_comment(&token, &slug, text).await).await?;
     Ok(Json(json!({"comment": comment})))
 }
 
@@ -109,6 +102,6 @@ pub(crate) async fn delete_comment(
     Token(token): Token,
     Path((slug, id)): Path<(String, Id)>,
 ) -> Reply {
-    service.call(async move |node| node.comments().delete_comment(&token, &slug, id).await).await?;
+    service.call(async move |node| node.delete_comment(&token, &slug, id).await).await?;
     Ok(Json(json!({})))
 }

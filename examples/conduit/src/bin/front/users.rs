@@ -39,7 +39,7 @@ pub(crate) async fn register(
     let Registration { email, username, password } = body.content;
     let hash = passwords::hash(password).await?;
 
-    let user = service.call(async move |node| node.users().register(email, username, hash).await).await?;
+    let user = service.call(async move |node| node.register(email, username, hash).await).await?;
     Ok((StatusCode::CREATED, Json(json!({"user": user}))))
 }
 
@@ -47,16 +47,16 @@ pub(crate) async fn login(service: Service, Json(body): Json<Wrapped<Login>>) ->
     let Login { email, password } = body.content;
     let asked = email.clone();
 
-    let hash = service.call(async move |node| node.users().password_hash(&asked).await).await?;
+    let hash = service.call(async move |node| node.password_hash(&asked).await).await?;
     let hash = hash.ok_or(Failure::Refused(Refusal::Unauthorized))?;
     passwords::verify(password, hash.clone()).await?;
 
-    let user = service.call(async move |node| node.users().login(&email, &hash).await).await?;
+    let user = service.call(async move |node| node.login(&email, &hash).await).await?;
     Ok(Json(json!({"user": user})))
 }
 
 pub(crate) async fn current(service: Service, Token(token): Token) -> Reply {
-    let user = service.call(async move |node| node.users().current_user(&token).await).await?;
+    let user = service.call(async move |node| node.current_user(&token).await).await?;
     Ok(Json(json!({"user": user})))
 }
 
@@ -71,12 +71,12 @@ pub(crate) async fn update(
         None => None,
     };
 
-    let user = service.call(async move |node| node.users().update_user(&token, changes, hash).await).await?;
+    let user = service.call(async move |node| node.update_user(&token, changes, hash).await).await?;
     Ok(Json(json!({"user": user})))
 }
 
 pub(crate) async fn profile(service: Service, Token(token): Token, Path(name): Path<String>) -> Reply {
-    let profile = service.call(async move |node| node.profiles().profile(Some(&token), &name).await).await?;
+    let profile = service.call(async move |node| node.profile(Some(&token), &name).await).await?;
     Ok(Json(json!({"profile": profile})))
 }
 
@@ -85,7 +85,6 @@ pub(crate) async fn follow<const FOLLOWING: bool>(
     Token(token): Token,
     Path(name): Path<String>,
 ) -> Reply {
-    let profile =
-        service.call(async move |node| node.profiles().follow(&token, &name, FOLLOWING).await).await?;
+    let profile = service.call(async move |node| node.follow(&token, &name, FOLLOWING).await).await?;
     Ok(Json(json!({"profile": profile})))
 }

@@ -238,7 +238,7 @@ pub mod extends {}
 pub mod protocols {}
 
 /// `handlers(a, b)` lists the modules that have further handlers of this node, each in a block with
-/// [`#[maelstrom::handlers]`](macro@crate::handlers). The node's typed client gets a method for each module.
+/// [`#[maelstrom::handlers]`](macro@crate::handlers). Callers use these handlers as they use those of the main block.
 ///
 /// ```
 /// # use maelstrom::testing::TestNode;
@@ -255,7 +255,7 @@ pub mod protocols {}
 /// }
 /// # fn main() {
 ///
-/// assert!(TestNode::<Shop>::new("n1", ["n1"]).run(async |shop| shop.health().check().await).is_ok());
+/// assert!(TestNode::<Shop>::new("n1", ["n1"]).run(async |shop| shop.check().await).is_ok());
 /// # }
 /// ```
 pub mod handlers {}
@@ -263,7 +263,8 @@ pub mod handlers {}
 /// `rename_all = "camelCase"` spells the names of parameters, and the names in `reply(…)`, by this rule of serde. Message types and the
 /// fields of your own structs do not change.
 ///
-/// **The option covers only its own block,** so repeat it on each module of handlers and each protocol.
+/// Repeat the option on each module of handlers. A module without it does not compile if the rule would change one of its names. To keep such
+/// names, give the module `rename_all = "snake_case"`. **A protocol or a part has its own rule,** which the node's does not change.
 ///
 /// ```
 /// # use maelstrom::testing::{TestNode, json};

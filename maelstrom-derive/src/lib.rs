@@ -5,8 +5,8 @@
 //! `#[derive(Merge)]`. Before `parse`, `conditions` resolves `cfg_attr`. `stray` reports annotations outside of a block.
 //! `#[maelstrom::protocol]` takes the same way as a block.
 //!
-//! A method's body stays a list of tokens. Only `parse::context_use` and `parse::self_use` look into it, for uses of the context and of `self`,
-//! and `parse::reply_callbacks`, for the closures of `on_reply`.
+//! A method's body stays a list of tokens. `parse::context_use` and `parse::self_use` look into it for uses of the context and of `self`,
+//! `parse::reply_callbacks` for the closures of `on_reply`, and `mistakes` for expressions that can't compile.
 
 // The macro is a pure function from tokens and their `Reader` to tokens and errors: it keeps no state between expansions, and reads no
 // file. So it can't see a node's parts. If two parts handle the same message, rustc finds the conflict while it evaluates a generated
@@ -23,6 +23,7 @@ mod errors;
 mod expand;
 mod field_options;
 mod merge;
+mod mistakes;
 mod model;
 mod names;
 mod owned_type;
@@ -30,6 +31,7 @@ mod parse;
 mod reader;
 mod stray;
 mod syntax;
+mod tokens;
 mod types;
 
 #[cfg(test)]
@@ -89,7 +91,8 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 
 /// Adds handlers to a node from another module, or implements a protocol for a node.
 ///
-/// The node names the module in its option `handlers(module)`. A block that is not named there gets the warning `dead_code`.
+/// The node names the module in its option `handlers(module)`. A block that is not named there gets a warning, which `#[allow(dead_code)]` on that
+/// block turns off.
 ///
 /// ```rust
 /// #[derive(Default)]
@@ -114,9 +117,20 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// }
 /// ```
 ///
-/// The typed client gets a method for each module, as in `ctx.peer(node).interest().due()`. Events are nested, as in
-/// `BankEvent::Interest(interest::BankEvent::Pay)`. `#[init]`, `#[shutdown]`, `#[fallback]`, `#[status]` and `#[invariant]` stay in the
-/// main block. If the compiler cannot find an attribute such as `rpc`, the block lacks `#[maelstrom::handlers]`.
+/// Callers don't name the module: they write `ctx.peer(node).due()` and `BankEvent::Pay`, in any file. `#[init]`, `#[loaded]`,
+/// `#[shutdown]`, `#[fallback]`, `#[status]` and `#[invariant]` stay in the main block. If the compiler cannot find an attribute such as `rpc`,
+/// the block lacks `#[maelstrom::handlers]`.
+///
+/// A caller may also qualify a handler with its module, as in `ctx.peer(node).interest().due()` and
+/// `BankEvent::Interest(interest::BankEvent::Pay)`. That is needed only if names clash:
+///
+/// - A message has the name of a module, a part or a protocol of the node.
+/// - An event has the variant of a part, or of an event in another block. Each module then has an enum of its own.
+///
+/// Logs, reports and the options of a test call an event by its module and its method, as in `interest.pay`.
+///
+/// A module with events has the name `BankEvent` without an import. If that module is not a child of the node's module, importing the name
+/// explicitly is an error.
 ///
 /// On `impl Trait for Node`, in any module, this attribute implements a `#[maelstrom::protocol]` that the node lists.
 ///
@@ -124,9 +138,9 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// | --- | --- |
 /// | `peers_only` | Clients may not send the messages of this module. |
 /// | `deny_unknown_fields` | A message with an unknown field is refused. |
-/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. **The node's own `rename_all` does not apply to them.** |
+/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. It is required if the node has a rule that would change one of these fields. |
 /// | `derive(Clone)` | Derives traits for this module's payload enum. |
-/// | `names(payload = A, event = B, client = C)` | Renames the types that are generated in this module. |
+/// | `names(payload = A, event = B, client = C)` | Renames this module's payload enum, its name for the events, and its client. |
 /// | `names(handlers = D)` | Renames the type by which the node finds this block. The node and all its blocks need the same name. |
 /// | `async` | Only another block of the node has `async` handlers that take `&self`. |
 /// | `crate = path` | The path of the crate `maelstrom`. |

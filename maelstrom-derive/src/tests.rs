@@ -97,6 +97,26 @@ fn snapshot_of_a_protocol_and_its_implementation() {
         .assert_eq(&prettyplease::unparse(&syn::parse2(tokens).unwrap()));
 }
 
+/// The snapshot has the node's expansion, the module's, and what `link_modules` generates from both.
+#[test]
+fn snapshot_of_a_node_with_a_module() {
+    let source: syn::File = syn::parse_str(include_str!("../tests/snapshots/modules.in.rs")).unwrap();
+    let [node, module] = [0, 1].map(|index| source.items[index].to_token_stream());
+    let options = quote!(handlers(election));
+
+    let input = quote!({ #options } { #node } { [] #[doc = " Starts an election."] expire(term) });
+    let expansions = [
+        crate::expand::block(Block::Node, Reader::Compiler, options, node),
+        crate::expand::block(Block::Handlers, Reader::Compiler, TokenStream::new(), module),
+        crate::expand::link_modules(Reader::Compiler, input).unwrap(),
+    ];
+    assert!(expansions.iter().all(|(_, errors)| errors.is_empty()));
+
+    let tokens = expansions.into_iter().map(|(tokens, _)| tokens).collect();
+    expect_file!["../tests/snapshots/modules.out.rs"]
+        .assert_eq(&prettyplease::unparse(&syn::parse2(tokens).unwrap()));
+}
+
 #[test]
 fn snapshot_of_every_annotation() {
     let source = include_str!("../tests/snapshots/everything.in.rs");

@@ -209,7 +209,7 @@ fn dereference(
 }
 
 /// Returns the parameters of a client: a lifetime, those of the node, and the recipients.
-fn with_recipients(model: &Model, names: &Names) -> Generics {
+pub(super) fn with_recipients(model: &Model, names: &Names) -> Generics {
     let (krate, recipients) = (&model.krate, &names.recipients);
     let mut generics = model.generics.clone();
 

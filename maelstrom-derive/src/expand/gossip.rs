@@ -101,8 +101,8 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
 fn on_change(method: Option<&Ident>, model: &Model, names: &Names) -> TokenStream {
     let Some(method) = method else { return quote!(::core::option::Option::None) };
     let Some(event) = model.event(method) else {
-        let constructor = link::constructor(method);
-        return quote!(::core::option::Option::Some(Self::#constructor));
+        let constructor = link::function(&link::constructor(method), model, names);
+        return quote!(::core::option::Option::Some(#constructor));
     };
 
     let (events, variant, deltas) = (&names.event, &event.variant, &event.fields[0].ident);

@@ -1,7 +1,7 @@
 //! Code that does nothing, but lets rustc report mistakes that the macro cannot see.
 
-use proc_macro2::{Ident, TokenStream};
-use quote::{quote, quote_spanned};
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::{format_ident, quote, quote_spanned};
 use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts, relocated};
@@ -31,6 +31,17 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
+/// Generates a constant that conflicts with that of a second block in the same module. It precedes the generated types, which conflict too,
+/// so rustc shows this name first.
+pub(super) fn only_block_of_module(names: &Names) -> TokenStream {
+    let name = format_ident!(
+        "_two_blocks_generate_{}__merge_them_or_move_one_into_a_module_of_its_own",
+        names.payload,
+        span = Span::call_site()
+    );
+    quote!(#[allow(non_upper_case_globals)] const #name: () = ();)
+}
+
 /// Generates a warning for a handler whose message is the reply of another handler. It is only a warning, since a peer can also send that
 /// type without `in_reply_to`.
 fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
@@ -48,8 +59,8 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
     }
 
     let reason = format!(
-        "`{kind}` is the reply to `{request}`, and a reply goes to its call, never to a handler: await `ctx.peer(…).{request}(…)`, and \
-         remove this handler. If peers send `{kind}` as a message of its own, add `#[allow(dead_code)]` to the handler"
+        "`{kind}` is the reply to `{request}`, and a reply goes to its call, never to a handler: remove this handler, and \
+         write `ctx.peer(…).{request}(…).on_reply(move |node, ctx, reply| …)`. If peers send `{kind}` as a message of its own, add `#[allow(dead_code)]` to the handler"
     );
 
     // rustc shows no lint at the tokens of a macro.

@@ -23,6 +23,7 @@ mod payload;
 mod protocol_trait;
 mod protocols;
 mod reply;
+mod unknown_methods;
 
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -33,6 +34,7 @@ pub(crate) use self::modules::link::expand as link_modules;
 use crate::{
     conditions,
     errors::Errors,
+    mistakes,
     model::{Arg, Block, Callee, ChosenNames, Model, RelaxedLints},
     parse,
     reader::Reader,
@@ -94,12 +96,19 @@ fn impl_block(
     let model = parse::model(&block, arguments, errors);
     let unfinished = guards::unfinished(&block);
 
+    let model = model.map(|model| (Names::new(&model, &item), model));
+
+    // An editor shows the compiler's errors too, and completes only the tokens that stay.
     let mut cleaned = block.clone();
+    if let Some((names, model)) = model.as_ref().filter(|(_, model)| model.reader == Reader::Compiler) {
+        let advise = |calls: &[_]| unknown_methods::expand(calls, model, names);
+        mistakes::explain(&mut cleaned, model, &names.public_event, advise, errors);
+    }
     parse::clean(&mut cleaned);
     let mut tokens = cleaned.into_tokens();
 
-    if let Some(model) = model {
-        let names = Names::new(&model, &item);
+    if let Some((names, model)) = model {
+        tokens.extend(guards::only_block_of_module(&names));
 
         // Whoever reads the expansion looks for the messages and their dispatch first.
         tokens.extend(payload::expand(&model, &names));

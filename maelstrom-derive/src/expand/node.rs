@@ -5,8 +5,8 @@ use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 
 use super::{
-    Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, parameters, parts,
-    payload, protocols, reply, state_ty, tried,
+    Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, modules::link,
+    parameters, parts, payload, protocols, reply, state_ty, tried,
 };
 use crate::{
     model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model, Passing},
@@ -209,8 +209,8 @@ fn handle_event(model: &Model, names: &Names) -> TokenStream {
     let state_ty = state_ty(model);
     let arms = model.events.iter().map(|handler| event_arm(handler, model, names));
     let part_arms = parts::event_arms(model, names);
-    let last_arm =
-        last_arm(model, names, &quote!(never), &quote!(Self::__handle_module_event(#state, #ctx, event)));
+    let of_module = link::function("__handle", model, names);
+    let last_arm = last_arm(model, names, &quote!(never), &quote!(#of_module(#state, #ctx, event)));
     quote! {
         fn event(
             #state: &mut #state_ty,
@@ -258,7 +258,8 @@ fn event_name(model: &Model, names: &Names) -> TokenStream {
         quote!(#cfg #event::#variant { .. } => #krate::__private::EventName::#name(#spelling, #method),)
     });
     let part_arms = parts::name_arms(model, names);
-    let last_arm = last_arm(model, names, &quote!(*never), &quote!(Self::__name_module_event(event)));
+    let of_module = link::function("__name", model, names);
+    let last_arm = last_arm(model, names, &quote!(*never), &quote!(#of_module(event)));
 
     quote! {
         fn __event_name(event: &#event #ty_generics) -> #krate::__private::EventName {

@@ -101,12 +101,12 @@ fn local_event(part: &Part, model: &Model) -> Ident {
 }
 
 /// Generates the call of the function for a part. `node` is a reference to the node.
-pub(super) fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
+fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
     let accessor = accessor(part, model);
     at_type(part, model, quote!(Self::#accessor(#node)))
 }
 
-fn accessor(part: &Part, model: &Model) -> Ident {
+pub(super) fn accessor(part: &Part, model: &Model) -> Ident {
     format_ident!("__{}", part.field.unraw(), span = model.reader.lent(part.field.span()))
 }
 
@@ -140,8 +140,9 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
                 quote!(#krate::Part::bind::<Self>(#field, #event))
             }
             PartKind::Module => {
-                let (block, conversion) = (block_ty(part, model, names), link::conversion(part));
-                quote!(#krate::__private::BoundPart::handlers::<#block>(Self::#conversion))
+                let (block, conversion) =
+                    (block_ty(part, model, names), link::function(&link::conversion(part), model, names));
+                quote!(#krate::__private::BoundPart::handlers::<#block>(#conversion))
             }
         }
     });

@@ -7,7 +7,7 @@ use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 use syn::{FnArg, Pat, ext::IdentExt};
 
 use super::method::MethodParser;
-use crate::model::Arg;
+use crate::{model::Arg, tokens::is_punct};
 
 /// The methods of `Context` and of `Storage` that have no effect, and return nothing that can have one.
 const CONTEXT_READS: [&str; 9] =
@@ -66,8 +66,4 @@ fn begins_with_read(tokens: &[TokenTree]) -> bool {
 
 fn begins_with_method(tokens: &[TokenTree], names: &[&str]) -> bool {
     matches!(tokens, [dot, TokenTree::Ident(method), ..] if is_punct(dot, '.') && names.iter().any(|name| method == name))
-}
-
-pub(super) fn is_punct(token: &TokenTree, expected: char) -> bool {
-    matches!(token, TokenTree::Punct(punct) if punct.as_char() == expected)
 }

@@ -3,11 +3,15 @@
 //! The type of a call does not name the calling node, so rustc could not infer it. Only a closure with three parameters is changed, and only
 //! if its first has no type. That leaves a user's own method `on_reply` alone, unless it takes just such a closure.
 
-use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, TokenTree};
 use quote::{ToTokens, quote};
 
-use super::{context_use::is_punct, self_use};
-use crate::syntax::{Impl, Item, Method};
+use super::self_use;
+use crate::{
+    mistakes::closure_parameters,
+    syntax::{Impl, Item, Method},
+    tokens::{is_punct, is_word, prepend, with_tokens},
+};
 
 const METHOD: &str = "on_reply";
 
@@ -29,16 +33,11 @@ fn annotate(method: &mut Method, krate: &impl ToTokens) {
     // A callback can keep a `self` that the method owns, such as an `Rc<Self>`.
     let owns_self =
         method.sig.receiver().is_some_and(|receiver| !quote!(#receiver).to_string().contains('&'));
-    let Some(TokenTree::Group(body)) = within(&method.body, owns_self) else { return };
+    let Some(body) = within(&method.body, owns_self) else { return };
+    method.body = body;
 
-    // The import only words the error for a callback on a `#[message]`. It must not precede an inner attribute.
-    let statements = body.stream();
-    let start: Vec<TokenTree> = statements.clone().into_iter().take(2).collect();
-    let has_inner_attribute =
-        matches!(&start[..], [hash, bang] if is_punct(hash, '#') && is_punct(bang, '!'));
-    let import = (!has_inner_attribute).then(|| quote!(use #krate::__private::OneWayMessage as _;));
-
-    method.body = with_tokens(&body, quote!(#import #statements));
+    // The import only words the error for a callback on a `#[message]`.
+    prepend(&mut method.body, &quote!(use #krate::__private::OneWayMessage as _;));
 }
 
 /// Returns `None` if there is nothing to change, because a new group would not have the positions of both its brackets.
@@ -74,14 +73,12 @@ fn callback(argument: &TokenTree, owns_self: bool) -> Option<TokenTree> {
     let TokenTree::Group(group) = argument else { return None };
     let tokens: Vec<TokenTree> = group.stream().into_iter().collect();
 
-    let opening = tokens.iter().position(|token| !is_word(token, "move") && !is_word(token, "async"))?;
-    let (bar, rest) = tokens[opening..].split_first()?;
-    let parameters = parameters(rest);
-    if !is_punct(bar, '|') || parameters.len() != 3 || parameters[0].iter().any(|token| is_punct(token, ':'))
-    {
+    let parameters = closure_parameters(&tokens).filter(|parameters| parameters.len() == 3)?;
+    if parameters[0].iter().any(|token| is_punct(token, ':')) {
         return None;
     }
 
+    let opening = tokens.iter().position(|token| is_punct(token, '|'))?;
     let (head, tail) = tokens.split_at(opening + 1 + parameters[0].len());
     let mut annotated = with_tokens(group, quote!(#(#head)*: &mut Self #(#tail)*));
     if !owns_self {
@@ -92,30 +89,10 @@ fn callback(argument: &TokenTree, owns_self: bool) -> Option<TokenTree> {
     Some(annotated)
 }
 
-/// Splits the parameters of a closure, given the tokens after its first `|`.
-fn parameters(tokens: &[TokenTree]) -> Vec<&[TokenTree]> {
-    let end = tokens.iter().position(|token| is_punct(token, '|')).unwrap_or(0);
-    let mut depth = 0_usize;
-
-    let is_separator = |token: &TokenTree| {
-        depth = (depth + usize::from(is_punct(token, '<'))).saturating_sub(is_punct(token, '>').into());
-        depth == 0 && is_punct(token, ',')
-    };
-    tokens[..end].split(is_separator).filter(|parameter| !parameter.is_empty()).collect()
-}
-
-fn with_tokens(group: &Group, tokens: TokenStream) -> TokenTree {
-    let mut changed = Group::new(group.delimiter(), tokens);
-    changed.set_span(group.span());
-    changed.into()
-}
-
-fn is_word(token: &TokenTree, expected: &str) -> bool {
-    matches!(token, TokenTree::Ident(word) if word == expected)
-}
-
 #[cfg(test)]
 mod tests {
+    use proc_macro2::TokenStream;
+
     use super::*;
 
     fn annotated(body: &TokenStream) -> String {
@@ -143,8 +120,13 @@ mod tests {
 
     #[test]
     fn an_inner_attribute_stays_first() {
-        let body = |ty: TokenStream| quote!(#![allow(unused)] call.on_reply(|node #ty, ctx, reply| {}));
-        assert_eq!(annotated(&body(quote!())), text(&body(quote!(: &mut Self))));
+        let body = quote!(#![allow(unused)] call.on_reply(|node, ctx, reply| {}));
+        let expected = quote! {
+            #![allow(unused)]
+            use maelstrom::__private::OneWayMessage as _;
+            call.on_reply(|node: &mut Self, ctx, reply| {})
+        };
+        assert_eq!(annotated(&body), text(&expected));
     }
 
     #[test]

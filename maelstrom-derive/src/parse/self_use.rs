@@ -2,11 +2,14 @@
 //!
 //! The error takes the place of the `self`. So rustc adds none of its own, and code that a `cfg` disables stays valid.
 
-use proc_macro2::{Group, TokenStream, TokenTree};
+use proc_macro2::{TokenStream, TokenTree};
 use quote::quote_spanned;
 
-use super::{context_use::is_punct, receiver::USE_WITH};
-use crate::types;
+use super::receiver::USE_WITH;
+use crate::{
+    tokens::{is_punct, with_tokens},
+    types,
+};
 
 /// Replaces the `self` of each `self.` by an error.
 pub(super) fn reject(body: &mut TokenTree) {
@@ -45,7 +48,5 @@ fn with_errors(token: &TokenTree, message: &str) -> Option<TokenTree> {
     }
 
     let stream = replacements.into_iter().zip(tokens).map(|(new, old)| new.unwrap_or_else(|| old.into()));
-    let mut rejected = Group::new(group.delimiter(), stream.collect());
-    rejected.set_span(group.span());
-    Some(rejected.into())
+    Some(with_tokens(group, stream.collect()))
 }

@@ -1,3 +1,5 @@
+#[allow(non_upper_case_globals)]
+const _two_blocks_generate_BroadcastPayload__merge_them_or_move_one_into_a_module_of_its_own: () = ();
 /// The messages that `Broadcast` receives or sends.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]

@@ -1,3 +1,5 @@
+#[allow(non_upper_case_globals)]
+const _two_blocks_generate_EverythingPayload__merge_them_or_move_one_into_a_module_of_its_own: () = ();
 /// The messages that `Everything` receives or sends.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]

@@ -435,6 +435,33 @@ impl From<Canceled> for Error {
     }
 }
 
+/// The bound of the conversions from text, which no type meets. For `?` and `into()`, rustc shows only its name and its label.
+#[allow(non_camel_case_types, reason = "it is a sentence")]
+#[diagnostic::on_unimplemented(
+    label = "an error needs a code: write `Error::precondition_failed(\"…\")`, or use another constructor"
+)]
+pub trait text_needs_a_code__pass_it_to_a_constructor_such_as_Error_crash<'never> {}
+
+#[doc(hidden)]
+impl<'t> From<&'t str> for Error
+where
+    &'t str: for<'never> text_needs_a_code__pass_it_to_a_constructor_such_as_Error_crash<'never>,
+{
+    fn from(text: &'t str) -> Self {
+        Self::crash(text)
+    }
+}
+
+#[doc(hidden)]
+impl From<String> for Error
+where
+    String: for<'never> text_needs_a_code__pass_it_to_a_constructor_such_as_Error_crash<'never>,
+{
+    fn from(text: String) -> Self {
+        Self::crash(text)
+    }
+}
+
 impl From<Box<dyn StdError>> for Error {
     fn from(error: Box<dyn StdError>) -> Self {
         Self::from_chain(&*error)

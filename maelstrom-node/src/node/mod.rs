@@ -32,3 +32,4 @@ pub(crate) mod event_name;
 pub(crate) mod part;
 pub(crate) mod participant;
 pub(crate) mod protocol;
+pub(crate) mod unknown_methods;

@@ -3,7 +3,7 @@
 use proc_macro2::{Ident, Literal, TokenStream};
 use quote::{format_ident, quote};
 
-use super::{import_module, summary::Summary, with_name_for};
+use super::{callback_name, import_module, summary::Summary, with_name_for};
 use crate::{
     expand::{Names, allow_lints, doc, events},
     model::Model,
@@ -25,7 +25,7 @@ pub(in crate::expand) fn expand(model: &Model, names: &Names) -> TokenStream {
 /// The macro is unused unless the node lists the module. rustc reports that before it checks types, so the warning also explains why a
 /// call can't find one of these handlers.
 fn callback(model: &Model, names: &Names) -> TokenStream {
-    let (handlers, summary) = (&names.handlers, Summary::tokens(model));
+    let (exported, summary) = (callback_name(names), Summary::tokens(model));
 
     let reason = format!(
         "these handlers never run: add their module to the node, as in `#[maelstrom::node(handlers(module))] impl {}`",
@@ -48,7 +48,7 @@ fn callback(model: &Model, names: &Names) -> TokenStream {
         }
 
         #[allow(unused_imports)]
-        pub(crate) use #name as #handlers;
+        pub(crate) use #name as #exported;
     }
 }
 

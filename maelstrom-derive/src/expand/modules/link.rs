@@ -8,7 +8,7 @@ use syn::{
 };
 
 use super::{
-    import_module,
+    callback_name, import_module,
     summary::{self, Event, Parameter, Summary},
 };
 use crate::{
@@ -40,7 +40,10 @@ pub(in crate::expand) fn invocation(
     block: &Impl,
 ) -> TokenStream {
     let krate = &model.krate;
-    let callbacks = model.modules().map(|part| parts::block_ty(part, model, names));
+    let callbacks = model.modules().map(|part| {
+        let (module, name) = (&part.ty, parts::at_type(part, model, callback_name(names)));
+        quote!(#module::#name)
+    });
     let mut macros = callbacks.chain([quote!(#krate::__private::modules::link_modules)]);
     let (first, signatures) = (macros.next(), block.signatures());
 
@@ -74,14 +77,22 @@ pub(crate) fn expand(reader: Reader, input: TokenStream) -> syn::Result<(TokenSt
     Ok((tokens, errors.into_vec()))
 }
 
-/// Returns the name of the node's function that converts an event of this module to one of the node.
-pub(in crate::expand) fn conversion(module: &Part) -> Ident {
-    format_ident!("__event_of_{}", module.field.unraw(), span = Span::call_site())
+/// Generates the path of a function that [`expand`] gives the event enum. If a module is missing, so is that enum, and rustc reports no
+/// error for its functions.
+pub(in crate::expand) fn function(name: &str, model: &Model, names: &Names) -> TokenStream {
+    let (event, (_, ty_generics, _)) = (&names.event, model.generics.split_for_impl());
+    let name = Ident::new(name, Span::call_site());
+    quote!(<#event #ty_generics>::#name)
 }
 
-/// Returns the name of the node's function that makes the event of a module's method from its only parameter.
-pub(in crate::expand) fn constructor(method: &Ident) -> Ident {
-    format_ident!("__new_{}_event", method.unraw(), span = Span::call_site())
+/// Returns the name of the function that converts an event of this module to one of the node.
+pub(in crate::expand) fn conversion(module: &Part) -> String {
+    format!("__of_{}", module.field.unraw())
+}
+
+/// Returns the name of the function that makes the event of a module's method from its only parameter.
+pub(in crate::expand) fn constructor(method: &Ident) -> String {
+    format!("__new_{}", method.unraw())
 }
 
 /// Returns whether no event of a module has the variant of a part, or of an event in another block.
@@ -165,19 +176,19 @@ impl Linked<'_> {
         let allow_lints = allow_lints(model);
 
         let handle_arms = self.arms(|part| {
-            let (handle, state) = (self.item(part, "event"), parts::access(part, model, state));
-            quote!(#handle(#state, #ctx, event))
+            let (handle, accessor) = (self.item(part, "event"), parts::accessor(part, model));
+            quote!(#handle(<#self_ty>::#accessor(#state), #ctx, event))
         });
         let name_arms = self.arms(|part| parts::event_name(part, model, names, &quote!(event)));
 
         let conversions = model.modules().map(|part| {
             let (conversion, of_module, variant) =
-                (conversion(part), self.item(part, "Event"), &part.variant);
+                (format_ident!("{}", conversion(part)), self.item(part, "Event"), &part.variant);
             let is_wrapped =
                 !self.is_merged && self.modules.iter().any(|(other, _)| other.variant == *variant);
             let converted = if is_wrapped { quote!(#event::#variant(event)) } else { quote!(event) };
 
-            quote!(fn #conversion(event: #of_module) -> #event #ty_generics { #converted })
+            quote!(fn #conversion(event: #of_module) -> Self { #converted })
         });
         let constructors = self.constructors(errors);
 
@@ -185,11 +196,11 @@ impl Linked<'_> {
             #[doc(hidden)]
             #allow_lints
             #[allow(unreachable_patterns, unused_variables)]
-            impl #impl_generics #self_ty #where_clause {
-                fn __handle_module_event(
-                    #state: &mut <Self as #krate::Node>::State,
-                    #ctx: &#krate::Context<Self>,
-                    event: #event #ty_generics,
+            impl #impl_generics #event #ty_generics #where_clause {
+                fn __handle(
+                    #state: &mut <#self_ty as #krate::Node>::State,
+                    #ctx: &#krate::Context<#self_ty>,
+                    event: Self,
                 ) -> #krate::Result<()> {
                     match event {
                         #handle_arms
@@ -197,7 +208,7 @@ impl Linked<'_> {
                     }
                 }
 
-                fn __name_module_event(event: &#event #ty_generics) -> #krate::__private::EventName {
+                fn __name(event: &Self) -> #krate::__private::EventName {
                     match event {
                         #name_arms
                         _ => ::core::unreachable!(),
@@ -213,7 +224,6 @@ impl Linked<'_> {
     /// Generates a [`constructor`] for each method in `on_due` or `on_change` that is not in the node's own block.
     fn constructors(&self, errors: &mut Errors) -> TokenStream {
         let Self { model, names, .. } = *self;
-        let (event, (_, ty_generics, _)) = (&names.event, model.generics.split_for_impl());
 
         let options: Vec<_> =
             model.event_options().filter(|(_, method)| model.event(method).is_none()).collect();
@@ -225,19 +235,20 @@ impl Linked<'_> {
                 continue;
             }
 
-            let constructor = constructor(method);
+            let constructor = format_ident!("{}", constructor(method));
             let Some((part, events, index)) = found else {
-                tokens.extend(quote!(fn #constructor(_: impl ::core::marker::Sized) -> #event #ty_generics { ::core::unimplemented!() }));
+                tokens.extend(quote!(fn #constructor(_: impl ::core::marker::Sized) -> Self { ::core::unimplemented!() }));
                 continue;
             };
 
             let (ty, field) =
                 (&self.parameter_types(part, events, index)[0], &events[index].parameters[0].name);
             let (module, of_module) = (&part.ty, names.module_event());
-            let (conversion, variant) = (conversion(part), model.reader.unlinked(events[index].variant()));
+            let (conversion, variant) =
+                (format_ident!("{}", conversion(part)), model.reader.unlinked(events[index].variant()));
 
             tokens.extend(quote! {
-                fn #constructor(value: #ty) -> #event #ty_generics {
+                fn #constructor(value: #ty) -> Self {
                     Self::#conversion(#module::#of_module::#variant { #field: value })
                 }
             });

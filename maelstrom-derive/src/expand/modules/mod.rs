@@ -39,6 +39,11 @@ pub(super) fn with_name_for(
     (generics, quote!(#name))
 }
 
+/// Returns the name of a module's callback macro. rustc shows it if a listed module has no block of handlers.
+fn callback_name(names: &Names) -> Ident {
+    format_ident!("{}__put_maelstrom_handlers_above_the_impl_in_this_module", names.handlers)
+}
+
 /// Returns the name of the hidden module through which a child module imports the node's event enum.
 fn import_module(names: &Names) -> Ident {
     format_ident!("__{}", names.public_event)

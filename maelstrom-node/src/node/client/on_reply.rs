@@ -15,22 +15,23 @@ impl<T: 'static, S: Shape<T> + 'static, E: From<Error> + 'static> Call<T, S, E> 
     /// Sends the request now, and runs `callback` once, when the reply arrives or the call fails. Any handler can do so.
     ///
     #[doc = include_str!("../../../docs/on_reply.md")]
-    // rustc quotes the bound of `F`, with its comment, if the closure borrows something.
+    // rustc quotes the bound of `F`, with its comment, if the closure borrows something. It advises the name of the first type parameter
+    // for a closure outside the macro's blocks.
     #[track_caller]
     #[doc(alias = "callback", alias = "then")]
-    pub fn on_reply<N, F, R>(self, callback: F)
+    pub fn on_reply<YourNode, F, R>(self, callback: F)
     where
-        F: FnOnce(&mut N, &Context<N>, Result<T, E>) -> R + 'static, // use its own `ctx`, and clone what else it needs
-        N: Node<State: ForCallbacks<N>>,
+        F: FnOnce(&mut YourNode, &Context<YourNode>, Result<T, E>) -> R + 'static, // use its own `ctx`, and clone what else it needs
+        YourNode: Node<State: ForCallbacks<YourNode>>,
         R: CallbackResult,
     {
-        let ctx = self.caller.context::<N>(self.to.clone());
+        let ctx = self.caller.context::<YourNode>(self.to.clone());
         let (from, expected, reply) = self.into_reply();
 
-        let callback: Callback<N> = Box::new(move |node, ctx, line| {
+        let callback: Callback<YourNode> = Box::new(move |node, ctx, line| {
             callback(node, ctx, expected.result(ctx.runtime(), &from, line)).into_result()
         });
-        N::State::start(&ctx, reply, callback);
+        YourNode::State::start(&ctx, reply, callback);
     }
 }
 
@@ -65,25 +66,25 @@ impl<T: 'static, S: Shape<T> + 'static, E: From<Error> + 'static> Calls<T, S, E>
     /// ```
     #[track_caller]
     #[doc(alias = "callback", alias = "then")]
-    pub fn on_reply<N, F, R>(mut self, callback: F)
+    pub fn on_reply<YourNode, F, R>(mut self, callback: F)
     where
-        F: FnMut(&mut N, &Context<N>, Result<T, E>) -> R + 'static, // use its own `ctx`, and clone what else it needs
-        N: Node<State: ForCallbacks<N>>,
+        F: FnMut(&mut YourNode, &Context<YourNode>, Result<T, E>) -> R + 'static, // use its own `ctx`, and clone what else it needs
+        YourNode: Node<State: ForCallbacks<YourNode>>,
         R: CallbackResult,
     {
         self.unsent.disarm();
         let shared = Rc::new((RefCell::new(callback), self.expected));
 
         for from in self.to {
-            let ctx = self.request.caller.context::<N>(from.clone());
+            let ctx = self.request.caller.context::<YourNode>(from.clone());
             let reply = Box::pin(self.request.clone().send(from.clone()));
 
             let shared = Rc::clone(&shared);
-            let callback: Callback<N> = Box::new(move |node, ctx, line| {
+            let callback: Callback<YourNode> = Box::new(move |node, ctx, line| {
                 let (callback, expected) = &*shared;
                 callback.borrow_mut()(node, ctx, expected.result(ctx.runtime(), &from, line)).into_result()
             });
-            N::State::start(&ctx, reply, callback);
+            YourNode::State::start(&ctx, reply, callback);
         }
     }
 }

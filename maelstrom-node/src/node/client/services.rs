@@ -95,6 +95,7 @@ impl KeyValue {
     }
 
     /// Returns the value of a key, or error 20 if the key does not exist.
+    #[doc(alias = "get", alias = "read_int")]
     pub fn read<V>(&self, key: impl Serialize) -> Call<V, Field> {
         self.read_as(key, Field(VALUE))
     }
@@ -118,6 +119,7 @@ impl KeyValue {
     }
 
     /// Sets the value of a key, whether it exists or not.
+    #[doc(alias = "put", alias = "set")]
     pub fn write(&self, key: impl Serialize, value: impl Serialize) -> Call<(), Empty> {
         self.call("write", &[("key", to_json(&key)), ("value", to_json(&value))], "write_ok", Empty)
     }
@@ -127,6 +129,7 @@ impl KeyValue {
     ///
     /// The store compares JSON. A value that was read and is serialized again may differ from it: a `HashSet` has another order, and
     /// a struct may have gained a field. Use [`update`](Self::update), or read a `serde_json::Value` and pass that as `from`.
+    #[doc(alias = "compare_and_swap")]
     pub fn cas(&self, key: impl Serialize, from: impl Serialize, to: impl Serialize) -> Call<(), Empty> {
         self.call(
             "cas",

@@ -78,6 +78,7 @@ impl<N: Node<State = N>> Handle<N> {
     /// If the node is in use: within another `with`, or within a method that has it as `self`.
     // rustc quotes the signature if `work` is an `async` closure.
     #[track_caller]
+    #[doc(alias = "lock", alias = "borrow", alias = "borrow_mut", alias = "state")]
     pub fn with<R>(&self, work: impl FnOnce(&mut N) -> R /* `.await` outside of `node.with` */) -> R {
         if const { N::MESSAGES.is_atomic } {
             let _access = NodeAccess::begin();

@@ -105,16 +105,19 @@ impl<N: Node> Context<N> {
     }
 
     /// Returns the name of this node.
+    #[doc(alias = "node_id", alias = "my_id")]
     pub fn id(&self) -> &NodeId {
         &self.reading(Circumstance::Names).identity().id
     }
 
     /// Returns the names of all nodes of the cluster, including this one, in the order of the `init` message.
+    #[doc(alias = "nodes", alias = "all_nodes")]
     pub fn node_ids(&self) -> &[NodeId] {
         &self.reading(Circumstance::Names).identity().node_ids
     }
 
     /// Returns the names of the other nodes.
+    #[doc(alias = "other_nodes", alias = "peer_ids")]
     pub fn others(&self) -> impl Iterator<Item = &NodeId> + Clone {
         // A model may ask: a single node has no others, whatever its name.
         let identity = self.runtime().identity();
@@ -145,6 +148,7 @@ impl<N: Node> Context<N> {
     }
 
     /// Returns the sender of the message being handled. For a timer or an event, that is the node itself.
+    #[doc(alias = "src", alias = "source")]
     pub fn sender(&self) -> &NodeId {
         self.runtime().observed.has_read_sender.set(true);
         if self.any.sender.role() == "c" {
@@ -278,6 +282,7 @@ impl<N: Node> Context<N> {
     /// Without a delay, the event is handled right after the current handler, like a [`callback`](Self::callback), though in an `atomic`
     /// node as a transaction of its own. But after a chain of 16 such timers, each set by the previous one's event, the node first stores
     /// its writes, sends its messages and reads its input.
+    #[doc(alias = "schedule", alias = "set_timeout", alias = "after_func")]
     pub fn after(&self, delay: Duration, event: N::Event) -> Timer {
         self.any.shared.set_timer(Due::After(delay), Box::new(event))
     }

@@ -69,7 +69,7 @@ use self::{model::Block, reader::Reader};
 /// | `durable(field)` | The field survives a restart. The node needs one of the two options above. The field's options are `rename`, `index` and `on_due`. |
 /// | `volatile(field)` | A restart may lose the field. Every field then has to be listed in some option. |
 /// | `version = N` | The version of the stored data. |
-/// | `convert = function` | The function converts data of a lower version. |
+/// | `convert(1 = function)` | The function migrates older data to version 1. |
 /// | `idempotency_ttl = 24h` | How long the node keeps the idempotency keys that callers choose. |
 /// | `gossip(field)` | The field converges on all nodes. Its options are `interval`, `peers`, `durable`, `on_change`, `same_role`, `timeout`, `message_bytes`, `buffer_bytes` and `rename`. |
 /// | `handlers(module)` | This module has further handlers. |

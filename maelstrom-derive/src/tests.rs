@@ -70,7 +70,8 @@ fn snapshot_of_a_node_with_durable_fields() {
 #[test]
 fn snapshot_of_an_atomic_node() {
     let source = include_str!("../tests/snapshots/atomic.in.rs");
-    let options = "atomic, version = 2, convert = Self::convert, durable(leases(on_due = expire))";
+    let options =
+        "atomic, version = 2, convert(2 = Self::split_names, 1 = to_cents), durable(leases(on_due = expire))";
     expect_file!["../tests/snapshots/atomic.out.rs"].assert_eq(&expand_with(options, source));
 }
 

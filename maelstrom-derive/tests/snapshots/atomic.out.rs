@@ -207,7 +207,16 @@ impl ::maelstrom::Node for Locks {
             has_volatile: false,
             is_atomic: true,
             version: 2u32,
-            convert: ::core::option::Option::Some(Self::convert),
+            migrations: &[
+                ::maelstrom::__private::durable::Migration {
+                    version: 1u32,
+                    run: to_cents,
+                },
+                ::maelstrom::__private::durable::Migration {
+                    version: 2u32,
+                    run: Self::split_names,
+                },
+            ],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

@@ -190,7 +190,7 @@ impl ::maelstrom::Node for Shop {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
-            convert: ::core::option::Option::None,
+            migrations: &[],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::Some(|state, ctx| {
                 let state = ::maelstrom::__private::durable::state::<Self>(state);

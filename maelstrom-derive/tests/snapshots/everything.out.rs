@@ -629,7 +629,7 @@ where
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
-            convert: ::core::option::Option::None,
+            migrations: &[],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

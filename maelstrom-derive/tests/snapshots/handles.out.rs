@@ -230,7 +230,7 @@ impl ::maelstrom::Node for Counter {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
-            convert: ::core::option::Option::None,
+            migrations: &[],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

@@ -240,7 +240,7 @@ impl ::maelstrom::Node for Bank {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
-            convert: ::core::option::Option::None,
+            migrations: &[],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

@@ -179,7 +179,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             has_volatile: false,
             is_atomic: false,
             version: 0u32,
-            convert: ::core::option::Option::None,
+            migrations: &[],
             idempotency_ttl: ::core::time::Duration::ZERO,
             loaded: ::core::option::Option::None,
             invariants: &[],

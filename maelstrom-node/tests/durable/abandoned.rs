@@ -37,14 +37,14 @@ program!(A { a: Set }, insert, durable(a));
 program!(B { b: Set }, insert, durable(b));
 program!(Both { b: Set, a: Set }, insert, durable(a, b));
 program!(LaterA { a: Set }, insert, version = 1, durable(a));
-program!(Dropping { a: Set }, insert, version = 1, convert = drop_b, durable(a));
+program!(Dropping { a: Set }, insert, version = 1, convert(1 = drop_b), durable(a));
 program!(SharedA { a: Shared }, insert, gossip(a(durable)));
 program!(SharedB { b: Shared }, insert, gossip(b(durable)));
 program!(SharedBoth { b: Shared, a: Shared }, insert, gossip(a(durable), b(durable)));
 program!(SharedRenamed { b: Shared }, insert, gossip(b(durable, rename = "a")));
 
 #[expect(clippy::unnecessary_wraps, reason = "a conversion has this signature")]
-fn drop_b(storage: Storage<'_>, _: u32) -> Result<()> {
+fn drop_b(storage: Storage<'_>) -> Result<()> {
     storage.remove("b");
     Ok(())
 }

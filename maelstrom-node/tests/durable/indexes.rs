@@ -323,9 +323,9 @@ struct Converted {
     map: Map,
 }
 
-#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(map(index(text))))]
+#[maelstrom::node(not_atomic, version = 1, convert(1 = Self::convert), durable(map(index(text))))]
 impl Converted {
-    fn convert(storage: Storage<'_>, _: u32) -> maelstrom::Result<()> {
+    fn convert(storage: Storage<'_>) -> maelstrom::Result<()> {
         let map = storage.map::<u8, String>("map");
         storage.remove("last");
 

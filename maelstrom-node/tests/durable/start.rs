@@ -100,7 +100,7 @@ fn a_renamed_field_keeps_its_data_or_says_how() {
     assert_eq!(
         refusal::<Renamed<String>>(&disk(SHOP)),
         "this program abandons the stored data of the field `sold`, and begins the field `sales`. If you have renamed it, write \
-         `durable(new_name(rename = \"sold\"))`. To drop it, remove or read that data through the storage, in `convert = …` or in \
+         `durable(new_name(rename = \"sold\"))`. To drop it, remove or read that data through the storage, in `convert(…)` or in \
          `#[loaded]`"
     );
 

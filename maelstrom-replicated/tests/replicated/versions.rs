@@ -40,14 +40,14 @@ struct Cents {
 const UNCONVERTIBLE: u64 = 7_000;
 const TOO_LARGE: u64 = 8_000;
 
-#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(total))]
+#[maelstrom::node(not_atomic, version = 1, convert(1 = Self::convert), durable(total))]
 impl Cents {
     #[init]
     fn new(_limits: Limits) -> Self {
         Self::default()
     }
 
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         let euros: u64 = storage.get("total")?.unwrap_or_default();
         storage.put("total", &(100 * euros))?;
 
@@ -180,7 +180,7 @@ struct Fenced {
     epoch: Durable<u64>,
 }
 
-#[maelstrom::node(not_atomic, version = 1, convert = Cents::convert, durable(total, epoch))]
+#[maelstrom::node(not_atomic, version = 1, convert(1 = Cents::convert), durable(total, epoch))]
 impl Fenced {
     #[loaded]
     fn fence(&mut self) {

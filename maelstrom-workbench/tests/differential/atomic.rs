@@ -43,7 +43,7 @@ fn stored_value(_: &u8, value: &u8) -> [u8; 1] {
 const MARK: &str = "is converted";
 
 /// A conversion has no node, so it leaves a mark, at which `#[loaded]` runs the protocol's instructions.
-fn mark(storage: Storage<'_>, _: u32) -> Result<()> {
+fn mark(storage: Storage<'_>) -> Result<()> {
     storage.put(MARK, &true)
 }
 
@@ -60,7 +60,7 @@ macro_rules! version {
                 timers: DurableTimers<(HandlerId, u8)>,
             }
 
-            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, convert = mark, $(idempotency_ttl = $ttl,)? durable(stored(index(stored_value)), timers(on_due = due)), volatile(state))]
+            #[maelstrom::node(atomic, deny_unknown_fields, version = $version, convert($version = mark), $(idempotency_ttl = $ttl,)? durable(stored(index(stored_value)), timers(on_due = due)), volatile(state))]
             impl Generated {
                 #[init]
                 fn new(config: Config) -> Self {

@@ -79,9 +79,9 @@ pub(crate) struct Board<const IS_DURABLE: bool> {
     delayed: DurableTimers<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(shown, delayed(on_due = show)))]
+#[maelstrom::node(atomic, version = 1, convert(1 = Self::convert), durable(shown, delayed(on_due = show)))]
 impl<const IS_DURABLE: bool> Board<IS_DURABLE> {
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         for message in storage.get::<Vec<u64>>("list")?.unwrap_or_default() {
             storage.map::<u64, ()>("shown").put(&message, &())?;
         }

@@ -26,9 +26,9 @@ pub(crate) struct Cents {
     cents: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(cents))]
+#[maelstrom::node(atomic, version = 1, convert(1 = Self::convert), durable(cents))]
 impl Cents {
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         storage.put("cents", &(100 * storage.get::<u64>("euros")?.unwrap_or_default()))?;
         storage.remove("euros");
         Ok(())

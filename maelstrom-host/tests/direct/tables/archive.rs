@@ -48,7 +48,7 @@ impl Ledger {
 #[maelstrom::node(
     atomic,
     version = 2,
-    convert = Self::convert,
+    convert(2 = Self::convert),
     durable(total, stock, seats(index(initial)), odd(rename = "../odd"), reminders(on_due = remind)),
     parts(ledger: Ledger)
 )]
@@ -62,7 +62,7 @@ impl Archive {
     }
 
     /// Data of a first load must not pass for that of an earlier version.
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         let euros: u128 = storage.get("euros")?.ok_or(Error::abort("version 0 has euros"))?;
 
         storage.remove("euros");

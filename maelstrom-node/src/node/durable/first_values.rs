@@ -45,7 +45,7 @@ pub(super) fn refuse_replaced(
     let Some(field) = replaced else { return Ok(()) };
     Err(Error::crash(format_args!(
         "`#[init]` removes the stored data of `{removed}`, but the value that it gives `{field}` would be replaced by a stored \
-         one: raise the `version`, and move the old data with `convert = …` instead"
+         one: raise the `version`, and move the old data with `convert(…)` instead"
     )))
 }
 

@@ -1,7 +1,7 @@
 //! The versions of a node's stored data, and the start that raises them.
 //!
 //! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Before any `#[init]`, it
-//! calls the functions in `convert = …` and writes the new versions, so all of that is in one batch. The batch is held back while the
+//! calls the functions in `convert(…)` and writes the new versions, so all of that is in one batch. The batch is held back while the
 //! start may still fail, unless a message has to leave.
 
 use std::collections::BTreeMap;
@@ -16,8 +16,14 @@ use crate::{
 /// The version of a node and of each part, by the name of its storage.
 pub type Versions = BTreeMap<String, u32>;
 
-/// The function in `convert = …`. It gets neither the node nor a context, so it can keep data nowhere but in the storage.
-pub(crate) type Convert = fn(Storage<'_>, u32) -> Result<()>;
+/// An entry of `convert(…)`.
+#[derive(Debug)]
+pub struct Migration {
+    /// The version of the data after the function has run.
+    pub version: u32,
+    /// The user's function. It gets neither the node nor a context, so it can keep data nowhere but in the storage.
+    pub run: fn(Storage<'_>) -> Result<()>,
+}
 
 /// The versions that a start has to store.
 pub(crate) struct Conversion {
@@ -70,18 +76,16 @@ impl Conversion {
 
         // A part comes before its owner, which then finds that part's data in its present form.
         for Raised { part, stored_version, node } in self.raised.iter().rev() {
-            store.is_converting.set(true);
-            let result = node
-                .convert
-                .map_or(Ok(()), |convert| convert(Storage::new(store).part(part), *stored_version));
-            store.is_converting.set(false);
+            for Migration { version, run } in node.migrations.iter().filter(|it| it.version > *stored_version)
+            {
+                store.is_converting.set(true);
+                let result = run(Storage::new(store).part(part));
+                store.is_converting.set(false);
 
-            result.map_err(|error| {
-                error.context(format_args!(
-                    "converting the data of `{}` from version {stored_version}",
-                    node.name
-                ))
-            })?;
+                result.map_err(|error| {
+                    error.context(format_args!("migrating the data of `{}` to version {version}", node.name))
+                })?;
+            }
             write_version(store, part, node.version)?;
         }
         Ok(())

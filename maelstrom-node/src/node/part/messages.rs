@@ -18,7 +18,7 @@ use crate::{
         description::declared::{Docs, Handled, Signature},
         durable::{
             generated::{Listed, LoadedHook},
-            version::Convert,
+            version::Migration,
         },
     },
     shared_state::embedded::Embedded,
@@ -56,8 +56,8 @@ pub struct Messages {
     pub is_atomic: bool,
     /// The version of its stored data.
     pub version: u32,
-    /// Its function in `convert = …`.
-    pub convert: Option<Convert>,
+    /// The entries of `convert(…)`, in ascending order of their versions.
+    pub migrations: &'static [Migration],
     /// How long it keeps the idempotency keys that callers choose, or zero without that option.
     pub idempotency_ttl: Duration,
     /// Its `#[loaded]` method.
@@ -132,7 +132,7 @@ impl Messages {
         has_volatile: false,
         is_atomic: false,
         version: 0,
-        convert: None,
+        migrations: &[],
         idempotency_ttl: Duration::ZERO,
         loaded: None,
         invariants: &[],

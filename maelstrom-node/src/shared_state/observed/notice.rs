@@ -146,7 +146,7 @@ impl DataName {
         };
 
         format!(
-            "If you have renamed it, {rename}. To drop it, remove or read that data through the storage, in `convert = …` or in \
+            "If you have renamed it, {rename}. To drop it, remove or read that data through the storage, in `convert(…)` or in \
              `#[loaded]`"
         )
     }

@@ -22,7 +22,7 @@ enum Ending {
 
 /// Each version converts three values, its start waits twice, and no conversion may run twice.
 macro_rules! program {
-    ($module:ident, $version:tt, $part_version:tt $(, $convert:path)?) => {
+    ($module:ident, $version:tt, $part_version:tt, [$($step:tt)*], [$($part_step:tt)*]) => {
         mod $module {
             use super::*;
 
@@ -32,14 +32,14 @@ macro_rules! program {
             }
 
             node! {
-                #[node(version = $part_version, $(convert = $convert,)? durable(coins))]
+                #[node(version = $part_version, convert($($part_step = Self::convert),*), durable(coins))]
                 impl Drawer {
                     #[rpc]
                     fn drawer() {}
 
                     #[allow(dead_code, reason = "version 0 converts nothing")]
-                    fn convert(storage: Storage<'_>, stored: u32) -> Result<()> {
-                        add(storage, "coins", $part_version - stored)
+                    fn convert(storage: Storage<'_>) -> Result<()> {
+                        add(storage, "coins", 1)
                     }
                 }
             }
@@ -52,7 +52,7 @@ macro_rules! program {
             }
 
             node! {
-                #[node(version = $version, $(convert = $convert,)? durable(total), volatile(ending), parts(drawer: Drawer, slow: Slow))]
+                #[node(version = $version, convert($($step = Self::convert),*), durable(total), volatile(ending), parts(drawer: Drawer, slow: Slow))]
                 impl Till {
                     #[rpc]
                     fn till() {}
@@ -71,12 +71,12 @@ macro_rules! program {
                     }
 
                     #[allow(dead_code, reason = "version 0 converts nothing")]
-                    fn convert(storage: Storage<'_>, stored: u32) -> Result<()> {
+                    fn convert(storage: Storage<'_>) -> Result<()> {
                         // The part's own conversion has already run.
                         assert_eq!(storage.part("drawer").get("coins")?, Some($part_version));
 
-                        add(storage, "by_hand", $version - stored)?;
-                        storage.put("total", &f64::from($version - stored))
+                        add(storage, "by_hand", 1)?;
+                        storage.put("total", &(storage.get::<f64>("total")?.unwrap_or_default() + 1.0))
                     }
 
                     #[loaded]
@@ -97,9 +97,9 @@ macro_rules! program {
     };
 }
 
-program!(v0, 0, 0);
-program!(v2, 2, 1, Self::convert);
-program!(v2_with_later_part, 2, 3, Self::convert);
+program!(v0, 0, 0, [], []);
+program!(v2, 2, 1, [1 2], [1]);
+program!(v2_with_later_part, 2, 3, [1 2], [1 2 3]);
 
 fn add(storage: Storage<'_>, key: &str, amount: u32) -> Result<()> {
     storage.put(key, &(storage.get::<u32>(key)?.unwrap_or(0) + amount))
@@ -125,12 +125,12 @@ node! {
 struct Caller;
 
 node! {
-    #[node(version = 1, convert = Self::convert)]
+    #[node(version = 1, convert(1 = Self::convert))]
     impl Caller {
         #[rpc]
         fn caller(&mut self) {}
 
-        fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+        fn convert(storage: Storage<'_>) -> Result<()> {
             add(storage, "by_hand", 1)?;
 
             match storage.get::<String>("ending")?.as_deref() {
@@ -269,7 +269,7 @@ fn a_message_of_a_start_leaves_after_the_conversion_and_its_version() {
 #[test]
 fn a_function_that_fails_halfway_changes_nothing() {
     for (ending, cause) in
-        [("error", "converting the data of `Caller` from version 0: on purpose"), ("panic", "on purpose")]
+        [("error", "migrating the data of `Caller` to version 1: on purpose"), ("panic", "on purpose")]
     {
         let old = disk(&json!([["put", "ending", ending]]).to_string());
         let mut disk = old.clone();

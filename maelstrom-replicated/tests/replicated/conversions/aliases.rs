@@ -39,7 +39,7 @@ macro_rules! version {
             }
 
             node! {
-                #[node(version = $version, $(convert = $convert,)? durable(items), parts(shelf: Shelf))]
+                #[node(version = $version, $(convert($version = $convert),)? durable(items), parts(shelf: Shelf))]
                 impl Store {
                     #[init]
                     fn new(_limits: Limits) -> Self {
@@ -74,7 +74,7 @@ macro_rules! version {
     };
 }
 
-fn rewrite(storage: Storage<'_>, _: u32) -> Result<()> {
+fn rewrite(storage: Storage<'_>) -> Result<()> {
     for map in ["items", "typed"].map(|name| storage.map::<v1::Item, v1::Item>(name)) {
         for entry in map.range(..) {
             let (key, value) = entry?;

@@ -206,9 +206,9 @@ struct Cents<const FACTOR: u64> {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(total))]
+#[maelstrom::node(atomic, version = 1, convert(1 = Self::convert), durable(total))]
 impl<const FACTOR: u64> Cents<FACTOR> {
-    fn convert(storage: Storage<'_>, _: u32) -> maelstrom::Result<()> {
+    fn convert(storage: Storage<'_>) -> maelstrom::Result<()> {
         storage.put("total", &(FACTOR * storage.get::<u64>("total")?.unwrap_or_default()))
     }
 

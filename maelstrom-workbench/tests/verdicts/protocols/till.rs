@@ -34,14 +34,14 @@ struct Cents {
     total: Durable<u64>,
 }
 
-#[maelstrom::node(atomic, version = 1, convert = Self::convert, durable(sales, total), volatile(always_converts))]
+#[maelstrom::node(atomic, version = 1, convert(1 = Self::convert), durable(sales, total), volatile(always_converts))]
 impl Cents {
     #[init]
     fn new(always_converts: bool) -> Self {
         Self { always_converts, ..Self::default() }
     }
 
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         storage.put("total", &(100 * storage.get::<u64>("total")?.unwrap_or_default()))
     }
 

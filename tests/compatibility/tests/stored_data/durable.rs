@@ -51,15 +51,15 @@ impl Default for Till {
 #[maelstrom::node(
     atomic,
     version = 2,
-    convert = Self::convert,
+    convert(1 = Self::convert, 2 = Self::convert),
     idempotency_ttl = 24h,
     durable(total, items(rename = "stock"), samples, cents, alarms(on_due = ring), rung),
     volatile(is_muted)
 )]
 impl Till {
     /// The stored data has version 2, so it must not be converted again.
-    fn convert(_: Storage<'_>, version: u32) -> Result<()> {
-        Err(Error::abort(format_args!("the data is taken for version {version}")))
+    fn convert(_: Storage<'_>) -> Result<()> {
+        Err(Error::abort("the stored version was not read"))
     }
 
     #[rpc]

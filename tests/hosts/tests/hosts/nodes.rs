@@ -178,9 +178,9 @@ pub(crate) struct Converted {
     alarms: DurableTimers<u64>,
 }
 
-#[maelstrom::node(not_atomic, version = 1, convert = Self::convert, durable(registers, tenths, alarms(on_due = ring)))]
+#[maelstrom::node(not_atomic, version = 1, convert(1 = Self::convert), durable(registers, tenths, alarms(on_due = ring)))]
 impl Converted {
-    fn convert(storage: Storage<'_>, _: u32) -> Result<()> {
+    fn convert(storage: Storage<'_>) -> Result<()> {
         storage.put("tenths", &(10 * storage.get::<u64>("total")?.unwrap_or_default()))?;
         storage.remove("total");
         storage.remove("wide");

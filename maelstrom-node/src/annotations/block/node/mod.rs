@@ -101,17 +101,18 @@ pub mod volatile {}
 /// ```
 pub mod version {}
 
-/// `convert = function` names the function that converts data of a lower [`version`]. It gets the node's
-/// [`Storage`](crate::storage::Storage) and the stored version, and runs once, before `#[init]`. It never runs on new data.
+/// `convert(1 = function, 2 = function)` lists the migrations of the stored data, each with the [`version`] that it produces. A start runs
+/// those above the stored version in ascending order, before `#[init]`, so each runs once. None runs on new data. A function gets the
+/// node's [`Storage`](crate::storage::Storage).
 ///
 /// ```
 /// use maelstrom::{Durable, DurableMap, Result, storage::Storage};
 ///
-/// /// Version 0 counted euros.
+/// /// Version 0 counted euros, and version 1 had a field `banner`.
 /// #[derive(Default)]
 /// struct Till { total: Durable<u64>, tabs: DurableMap<String, u64> }
 ///
-/// fn to_cents(storage: Storage<'_>, _stored_version: u32) -> Result<()> {
+/// fn to_cents(storage: Storage<'_>) -> Result<()> {
 ///     let euros: u64 = storage.get("total")?.unwrap_or_default();
 ///     storage.put("total", &(100 * euros))?;
 ///
@@ -123,13 +124,19 @@ pub mod version {}
 ///     Ok(())
 /// }
 ///
-/// #[maelstrom::node(atomic, version = 1, convert = to_cents, durable(total, tabs))]
+/// fn drop_banner(storage: Storage<'_>) -> Result<()> {
+///     storage.remove("banner");
+///     Ok(())
+/// }
+///
+/// #[maelstrom::node(atomic, version = 2, convert(1 = to_cents, 2 = drop_banner), durable(total, tabs))]
 /// impl Till {
 /// #   #[rpc] fn read() {}
 /// }
 /// ```
 ///
 #[doc = include_str!("../../../../docs/annotations/convert.md")]
+#[doc(alias = "migration", alias = "migrate")]
 pub mod convert {}
 
 /// `idempotency_ttl = 24h` sets how long the node keeps the [idempotency keys](crate::Call::idempotency_key) that callers choose. For

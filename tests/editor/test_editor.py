@@ -250,7 +250,7 @@ class Completions(unittest.TestCase):
         offered = []
         for old, new in places:
             text = replaced(old, new)
-            options = {label.removeprefix("r#") for label in editor.completions(text)} - {"self"}
+            options = {label.removeprefix("r#").partition("(alias")[0] for label in editor.completions(text)} - {"self"}
             offered.append(sorted(options))
 
             for option in options:

@@ -253,6 +253,11 @@ impl Names {
         format_ident!("{}Client", self.handlers, span = Span::call_site())
     }
 
+    /// Returns the name of a module's own enum, which it uses unless the node has merged the module's events.
+    fn separate_events(&self) -> Ident {
+        format_ident!("{}Separate", self.module_event())
+    }
+
     /// Returns the name that each of the node's modules has for the type of its events.
     fn module_event(&self) -> Ident {
         format_ident!("__{}Event", self.handlers, span = Span::call_site())

@@ -6,7 +6,7 @@ use syn::{Path, Signature};
 
 use crate::{
     expand::Names,
-    model::{Implementation, Model},
+    model::{Block, Implementation, Model},
     syntax::{Impl, Item, Method},
 };
 
@@ -94,7 +94,15 @@ pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
             };
         }
     });
-    references.collect()
+    let references: TokenStream = references.collect();
+
+    if model.block != Block::Handlers || references.is_empty() {
+        return references;
+    }
+
+    // The glob import has the node's enum if this module is a child of the node's. Otherwise the module's own enum has the variants.
+    let separate = names.separate_events();
+    quote!(const _: () = { use self::#separate as #event; { use super::*; #references } };)
 }
 
 /// Generates a reference for each name in an option that the macro resolves itself, and so does not repeat.

@@ -15,7 +15,7 @@ pub(in crate::expand) fn expand(model: &Model, names: &Names) -> TokenStream {
     let mut tokens = callback(model, names);
 
     if !model.events.is_empty() {
-        tokens.extend([event_type(model, names), parameter_types(model, names), public_name(names)]);
+        tokens.extend([event_type(model, names), parameter_types(model, names), public_name(model, names)]);
     }
     tokens
 }
@@ -57,7 +57,7 @@ fn callback(model: &Model, names: &Names) -> TokenStream {
 fn event_type(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, self_ty, .. } = model;
     let Names { event, handlers, .. } = names;
-    let (separate, allow_lints) = (format_ident!("{event}Separate"), allow_lints(model));
+    let (separate, allow_lints) = (names.separate_events(), allow_lints(model));
 
     let (_, arguments, _) = model.generics.split_for_impl();
     let parameters = types::without_bounds(&model.generics);
@@ -115,9 +115,20 @@ fn parameter_types(model: &Model, names: &Names) -> TokenStream {
 /// An alias would conflict with `use super::RaftEvent`, and a glob import of an alias would be ambiguous beside `use super::*`. A glob
 /// import of the enum itself is neither, but needs its path. So a child of the node's module imports the enum from a hidden module of the
 /// node, and any other module gets the alias.
-fn public_name(names: &Names) -> TokenStream {
+fn public_name(model: &Model, names: &Names) -> TokenStream {
     let Names { event, public_event, .. } = names;
     let (source, search) = (import_module(names), format_ident!("{event}Import"));
+
+    // rust-analyzer would settle on the fallback before it has expanded the node, and completes no variants of that alias.
+    if model.reader == Reader::Editor && model.chosen_names.event.is_none() {
+        return quote! {
+            mod #search {
+                pub use super::super::*;
+                pub fn #public_event() {}
+            }
+            pub use self::#search::#public_event;
+        };
+    }
 
     // An import takes each namespace that exists. The function always does, and the node's module then hides the fallback.
     quote! {

@@ -16,6 +16,28 @@ pub(crate) enum EventOption {
     OnChange,
 }
 
+impl EventOption {
+    /// Returns an error if the option can't use an event with this signature.
+    pub(crate) fn check(self, method: &Ident, is_async: bool, parameters: usize) -> syn::Result<()> {
+        if is_async && matches!(self, Self::OnDue) {
+            let message = format_args!(
+                "a timer is removed together with its event's writes, so `{method}` can't be `async`: take `&mut self`, and wait in \
+                 `ctx.spawn(…)`"
+            );
+            return Err(syn::Error::new(method.span(), message));
+        }
+        if parameters == 1 { Ok(()) } else { Err(self.missing_event(method)) }
+    }
+
+    pub(crate) fn missing_event(self, method: &Ident) -> syn::Error {
+        let (need, parameter) = match self {
+            Self::OnDue => ("`on_due` needs an event that takes the timer's key", "key: …"),
+            Self::OnChange => ("`on_change` needs an event with one parameter", "deltas: Vec<…>"),
+        };
+        syn::Error::new(method.span(), format_args!("{need}: `#[event] fn {method}(&mut self, {parameter})`"))
+    }
+}
+
 /// Adds a handler to the model, unless it conflicts with another. Returns whether it was added.
 pub(crate) fn push_handler(model: &mut Model, handler: Handler, errors: &mut Errors) -> bool {
     let has_same_name = |other: &Handler| {
@@ -168,50 +190,22 @@ pub(crate) fn event_options(model: &mut Model, errors: &mut Errors) {
     let mut unfit = Vec::new();
 
     for (option, method) in model.event_options() {
-        let fits = match model.event(method) {
-            None => model.has_modules() || event_fits(option, method, None, errors),
-            // An invalid event has its own error.
-            Some(event) if !event.is_valid => event.fields.len() == 1,
-            Some(event) => {
-                event_fits(option, method, Some((event.callee.is_async, event.fields.len())), errors)
-            }
+        let result = match model.event(method) {
+            None if model.has_modules() => continue,
+            None => Err(option.missing_event(method)),
+            Some(event) => option.check(method, event.callee.is_async, event.fields.len()),
         };
-        unfit.extend((!fits).then(|| method.clone()));
+        unfit.extend(result.is_err().then(|| method.clone()));
+
+        // An invalid event has its own error.
+        if model.event(method).is_none_or(|event| event.is_valid) {
+            errors.add_result(result);
+        }
     }
 
     for gossip in model.parts.iter_mut().filter_map(|part| part.gossip.as_mut()) {
         gossip.on_change.take_if(|method| unfit.contains(method));
     }
-}
-
-/// Returns whether an option can use the event that it names, and reports it if not. `signature` says whether that event is `async`, and
-/// how many parameters it has. It is `None` if there is no such event.
-pub(crate) fn event_fits(
-    option: EventOption,
-    method: &Ident,
-    signature: Option<(bool, usize)>,
-    errors: &mut Errors,
-) -> bool {
-    let message = match (option, signature) {
-        (EventOption::OnDue, Some((true, _))) => format!(
-            "a timer is removed together with its event's writes, so `{method}` can't be `async`: take `&mut self`, and wait in \
-             `ctx.spawn(…)`"
-        ),
-        (_, Some((_, 1))) => return true,
-        (EventOption::OnDue, _) => {
-            format!(
-                "`on_due` needs an event that takes the timer's key: `#[event] fn {method}(&mut self, key: …)`"
-            )
-        }
-        (EventOption::OnChange, _) => {
-            format!(
-                "`on_change` needs an event with one parameter: `#[event] fn {method}(&mut self, deltas: Vec<…>)`"
-            )
-        }
-    };
-
-    errors.add(method, message);
-    false
 }
 
 /// Reports a module without `rename_all` if its node's rule would change the name of one of these fields. The module's code is generated

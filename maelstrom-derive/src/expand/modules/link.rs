@@ -230,15 +230,20 @@ impl Linked<'_> {
         let mut tokens = TokenStream::new();
 
         for (position, &(option, method)) in options.iter().enumerate() {
-            let found = self.find(option, method, errors);
+            let found = self.find(option, method);
             if options[..position].iter().any(|(_, earlier)| *earlier == method) {
+                errors.add_result(found.map(drop));
                 continue;
             }
 
+            // As the parameter's type, the error keeps rustc from reporting the function's callers.
             let constructor = format_ident!("{}", constructor(method));
-            let Some((part, events, index)) = found else {
-                tokens.extend(quote!(fn #constructor(_: impl ::core::marker::Sized) -> Self { ::core::unimplemented!() }));
-                continue;
+            let (part, events, index) = match found.map_err(syn::Error::into_compile_error) {
+                Ok(found) => found,
+                Err(error) => {
+                    tokens.extend(quote!(fn #constructor(_: #error) -> Self { ::core::unimplemented!() }));
+                    continue;
+                }
             };
 
             let (ty, field) =
@@ -256,21 +261,15 @@ impl Linked<'_> {
         tokens
     }
 
-    /// Returns the module and the index of the event that an option names. Reports an event that is missing or does not fit.
-    fn find(
-        &self,
-        option: EventOption,
-        method: &Ident,
-        errors: &mut Errors,
-    ) -> Option<(&Part, &[Event], usize)> {
+    /// Returns the module and the index of the event that an option names, or the error if that event is missing or does not fit.
+    fn find(&self, option: EventOption, method: &Ident) -> syn::Result<(&Part, &[Event], usize)> {
         let found = self.modules.iter().find_map(|&(part, events)| {
             Some((part, events, events.iter().position(|event| event.method == *method)?))
         });
-        let event = found.map(|(_, events, index)| &events[index]);
+        let (part, events, index) = found.ok_or_else(|| option.missing_event(method))?;
 
-        let signature = event.map(|event| (event.is_async, event.parameters.len()));
-        let fits = check::event_fits(option, method, signature, errors);
-        found.filter(|_| fits)
+        option.check(method, events[index].is_async, events[index].parameters.len())?;
+        Ok((part, events, index))
     }
 
     /// Generates what tells the modules that their events are variants of the node's enum, and lets them import it.

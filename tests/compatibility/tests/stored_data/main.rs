@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod compaction;
+mod converted;
 mod derived;
 mod durable;
 mod durable_without_version;

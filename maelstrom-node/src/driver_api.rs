@@ -228,7 +228,7 @@ pub mod steps {
 
     /// Returns whether the node is in a start that raises a version.
     pub fn is_converting<N: Node>(ctx: &Context<N>) -> bool {
-        ctx.runtime().store.holds_writes.get()
+        ctx.runtime().store.raises_version.get()
     }
 
     /// Notes that a change is refused, because it would erase what only another program knows. A reliable message then stays with its sender.

@@ -10,6 +10,7 @@ pub(crate) mod clients;
 pub(crate) mod cluster_startup;
 pub(crate) mod dropped;
 pub(crate) mod embedded;
+pub(crate) mod held_start;
 pub(crate) mod hints;
 pub(crate) mod identity;
 pub(crate) mod keys;
@@ -41,10 +42,11 @@ use std::{
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 
 use self::{
-    backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, hints::Hints, identity::Identity,
-    keys::Keys, links::Links, log::Log, multiline::OpenObject, observed::Observed, output::Output,
-    pending_calls::PendingCalls, sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks,
-    time_jumps::TimeJumps, transactions::Transactions, waiters::Waiters,
+    backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, held_start::HeldStart,
+    hints::Hints, identity::Identity, keys::Keys, links::Links, log::Log, multiline::OpenObject,
+    observed::Observed, output::Output, pending_calls::PendingCalls, sending::Sending, sleep::Sleepers,
+    supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps, transactions::Transactions,
+    waiters::Waiters,
 };
 pub use self::{backoff::Backoff, sleep::Sleep};
 use crate::{
@@ -79,6 +81,7 @@ pub(crate) struct Runtime {
 
     // For `engine::persistence`.
     pub(crate) store: Store,
+    pub(crate) held_start: HeldStart,
     pub(crate) transactions: Transactions,
     pub(crate) links: Links,
     pub(crate) keys: Keys,
@@ -148,6 +151,7 @@ impl Runtime {
             hints: Hints::default(),
             supervision: options.supervision,
             store: Store::new(options.stored.unwrap_or_default(), options.storage_file),
+            held_start: HeldStart::default(),
             transactions: Transactions::default(),
             links: Links::new(options.seed),
             keys: Keys::new(options.seed),

@@ -169,7 +169,9 @@ impl Runtime {
         std::mem::swap(output, &mut *self.output.borrow_mut());
 
         // No message may leave before the writes that precede it.
-        if !self.store.holds_writes.get() || !output.lines.is_empty() {
+        if self.held_start.is_held() {
+            self.hold_or_release(output);
+        } else {
             output.writes = self.store.take_writes();
         }
     }

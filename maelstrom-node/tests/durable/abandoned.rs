@@ -119,7 +119,7 @@ fn each_remedy_lets_the_program_start() {
     assert_eq!(*renamed.node::<SharedRenamed>().b, [7].into());
 }
 
-/// Its message makes the writes of a start durable before that start has ended.
+/// Sends a message before its start has ended.
 struct Caller;
 
 #[maelstrom::node]

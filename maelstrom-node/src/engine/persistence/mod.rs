@@ -38,10 +38,13 @@ use crate::{
         any_node::{AnyEvent, AnyNode, UnstartedNode},
         atomic::{self, Access},
         context::{AnyContext, Shared},
-        durable::{DueTimer, FoundFields, Watch, complete_indexes, release_conversion, version::Conversion},
+        durable::{DueTimer, FoundFields, Watch, complete_indexes, release_start, version::Conversion},
         part::{self, KeptParts, Messages, Started},
     },
-    shared_state::{Runtime, links::Links, payload_check::PayloadCheck, tasks::BoxFuture},
+    shared_state::{
+        Runtime, held_start::resume_unfinished_start, links::Links, payload_check::PayloadCheck,
+        tasks::BoxFuture,
+    },
     storage::Owner,
 };
 
@@ -210,7 +213,7 @@ pub(super) fn check_data(engine: &AnyEngine) -> Result<Conversion> {
     Conversion::plan(&runtime.store, engine.messages)
 }
 
-/// Converts older data, runs `#[init]`, loads the durable fields, and starts the recurring timers.
+/// Migrates older data, runs `#[init]`, loads the durable fields, and starts the recurring timers.
 pub(super) fn start(
     shared: &Shared,
     ctx: &AnyContext,
@@ -219,21 +222,27 @@ pub(super) fn start(
 ) -> BoxFuture<Result<Box<dyn AnyNode>>> {
     let (messages, runtime, whole) = (node.messages, Rc::clone(&shared.runtime), Rc::clone(&shared.whole));
     let begun = FoundFields::read(&runtime, messages).and_then(|found| {
+        let new_version = conversion.new_version().max(resume_unfinished_start(&runtime.store)?);
+        let is_held = new_version.is_some() || found.lacks_field_or_part_of(messages);
+
         conversion.run(&runtime.store)?;
-        Ok((found, part::init(ctx, node)))
+        if is_held {
+            runtime.held_start.begin(&runtime.store, new_version);
+        }
+        Ok((found, new_version, part::init(ctx, node)))
     });
 
     Box::pin(async move {
-        let (found, state) = begun?;
+        let (found, new_version, state) = begun?;
         let Started { mut state, fields } = state.await?;
         if let Some(fields) = fields {
             whole.durable.add(fields, None);
         }
 
-        found.settle(messages, conversion.new_version(), &whole.durable, &runtime)?;
+        found.settle(messages, new_version, &whole.durable, &runtime)?;
         complete_indexes(&whole.durable, &runtime, state.any_state()).await?;
         whole.timers.start(state.timers())?;
-        release_conversion(&whole.durable, &runtime, state.any_state())?;
+        release_start(&whole.durable, &runtime, state.any_state())?;
         Ok(state)
     })
 }

@@ -110,7 +110,12 @@ impl AnyEngine {
         // These messages would leave later.
         runtime.send_batches();
         runtime.finish_startup();
-        runtime.withdraw_messages(checkpoint.lines, error);
-        runtime.store.discard_from(checkpoint.next_record);
+
+        // A held start is dropped as a whole.
+        let kept = Some(checkpoint).filter(|_| !runtime.held_start.is_held());
+        runtime.held_start.end();
+
+        runtime.withdraw_messages(kept.map_or(0, |kept| kept.lines), error);
+        runtime.store.discard_from(kept.map(|kept| kept.next_record));
     }
 }

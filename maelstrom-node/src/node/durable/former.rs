@@ -12,11 +12,11 @@ use std::collections::BTreeSet;
 use super::{
     Registry,
     catalog::{CATALOGS, Catalog, Shape},
-    version::program_versions,
+    version::{program_versions, storages},
 };
 use crate::{
     base::error::{Error, Result},
-    node::part::{FoundData, Messages, PartList},
+    node::part::{FoundData, Location, Messages, PartList},
     shared_state::{
         Runtime,
         observed::notice::{DataName, Notice, Ownership},
@@ -41,6 +41,18 @@ impl FoundFields {
         let fields = catalogs.iter().flat_map(|catalog| data_of_fields(catalog).chain(empty_maps(catalog)));
         store.unread_fields.replace(fields.collect());
         Ok(Self { catalogs, parts: FoundData::watch(store), part_list: PartList::read(store, node)? })
+    }
+
+    /// Whether this program adds a durable field or a part to the data of another program.
+    pub(crate) fn lacks_field_or_part_of(&self, node: &Messages) -> bool {
+        let has_new_field = |(part, node): &(String, &Messages)| {
+            node.durable.iter().any(|field| !self.has(&DataName::new(part, Some(field.name))))
+        };
+        let has_data = !self.catalogs.is_empty() || !self.parts.is_empty();
+
+        has_data
+            && (self.part_list.new_parts().next().is_some()
+                || storages(node, &Location::of_node(node)).iter().any(has_new_field))
     }
 
     /// Updates the catalogs, once the node and all its parts have started.

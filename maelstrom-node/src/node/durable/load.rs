@@ -16,7 +16,7 @@ use super::{
 use crate::{
     base::error::{Error, Result},
     node::{context::AnyContext, part::Messages},
-    shared_state::Runtime,
+    shared_state::{Runtime, held_start::finish_start},
     storage::{FieldHome, FieldRecords},
 };
 
@@ -77,11 +77,14 @@ pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node:
     Ok(())
 }
 
-/// Lets the writes of a conversion reach the disk, unless the start has made a change that can't be stored.
-pub(crate) fn release_conversion(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
-    if runtime.store.holds_writes.get() {
+/// Lets the writes of a [held start](crate::shared_state::held_start) reach the disk, unless the start has made a change that can't be stored.
+pub(crate) fn release_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
+    if runtime.held_start.is_held() {
         save_within_start(fields, runtime, node)?;
-        runtime.store.holds_writes.set(false);
+        finish_start(&runtime.store);
+
+        runtime.held_start.end();
+        runtime.store.raises_version.set(false);
     }
     Ok(())
 }

@@ -24,7 +24,7 @@ mod watchers;
 pub(crate) use self::{
     catalog::Catalog,
     former::FoundFields,
-    load::{Loaded, complete_indexes, load, refuse_taken, release_conversion},
+    load::{Loaded, complete_indexes, load, refuse_taken, release_start},
     registry::{PartState, Registry, SAVING, refuse_unlisted},
     tag::{Noted, Watch},
     timers::{DueTimer, FieldId, UPKEEP_INTERVAL, without_running_times},

@@ -1,8 +1,8 @@
 //! The versions of a node's stored data, and the start that raises them.
 //!
 //! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Before any `#[init]`, it
-//! calls the functions in `convert(…)` and writes the new versions, so all of that is in one batch. The batch is held back while the
-//! start may still fail, unless a message has to leave.
+//! calls the functions in `convert(…)` and writes the new versions, so all of that is in one batch. The batch is
+//! [held back](crate::shared_state::held_start) while the start may still fail.
 
 use std::collections::BTreeMap;
 
@@ -69,9 +69,9 @@ impl Conversion {
         self.raised.iter().map(|raised| raised.node.version).max()
     }
 
-    /// Converts the older data, and writes all versions. The start has to [release](super::release_conversion) these writes at its end.
+    /// Converts the older data, and writes all versions. The start has to [release](super::release_start) these writes at its end.
     pub(crate) fn run(&self, store: &Store) -> Result<()> {
-        store.holds_writes.set(!self.raised.is_empty());
+        store.raises_version.set(!self.raised.is_empty());
         write_versions(store, &self.new)?;
 
         // A part comes before its owner, which then finds that part's data in its present form.
@@ -98,7 +98,7 @@ pub fn program_versions(node: &Messages) -> Versions {
 }
 
 /// Returns a node and then its parts, each with the name of its storage.
-fn storages<'m>(node: &'m Messages, location: &Location) -> Vec<(String, &'m Messages)> {
+pub(super) fn storages<'m>(node: &'m Messages, location: &Location) -> Vec<(String, &'m Messages)> {
     let parts = node.parts.iter().filter(|part| part.kind.is_node());
     let of_parts = parts.flat_map(|part| storages(part.messages, &location.of_part(part)));
 

@@ -24,6 +24,10 @@ impl FoundData {
         Self(names)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Returns what nobody has claimed, once all parts have started. A start claims data by reading or removing it.
     pub(crate) fn ownerless(&self, messages: &Messages, runtime: &Runtime) -> BTreeSet<String> {
         let mut unclaimed = &runtime.store.take_unread_parts() & &stored_names(&runtime.store);

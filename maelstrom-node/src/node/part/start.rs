@@ -51,7 +51,7 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         };
 
         // A first start, a new field and a conversion have no state before them that this version has made.
-        let is_restart = store.next_record() == first_record && !has_new_field && !store.holds_writes.get();
+        let is_restart = store.next_record() == first_record && !has_new_field && !store.raises_version.get();
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {
             part.start(&ctx, messages).await?;

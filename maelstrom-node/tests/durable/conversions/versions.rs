@@ -255,12 +255,16 @@ fn an_older_program_refuses_the_data() {
 }
 
 #[test]
-fn a_message_of_a_start_leaves_after_the_conversion_and_its_version() {
+fn a_message_of_a_start_leaves_without_the_migration() {
     with_and_without_task(|| {
-        let mut disk = disk(r#"[["put","by_hand",0]]"#);
+        let old = disk(r#"[["put","by_hand",0]]"#);
+        let mut disk = old.clone();
+
+        assert_eq!(start::<Caller>(&mut disk, (), 5)["type"], "hello");
+        assert_eq!(disk, old);
 
         for _ in 0..2 {
-            assert_eq!(start::<Caller>(&mut disk, (), 5)["type"], "hello");
+            assert_eq!(start::<Caller>(&mut disk, (), 11)["type"], "init_ok");
             assert_eq!(disk.get("by_hand").unwrap().as_str(), "1");
         }
     });

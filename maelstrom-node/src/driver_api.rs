@@ -172,7 +172,7 @@ pub mod wrapper {
         wake_at_jumps, warn,
     };
     pub use crate::{
-        engine::hosting::copies::{keep_copy, keeps_copies},
+        engine::hosting::copies::{keep_copy, take_wanted_copy},
         node::durable::catalog::versions_set_by,
         storage::kept_copies::{COPIED_CLUSTER, CopyOutcome, KeptCopy, kept_copies},
     };

@@ -15,6 +15,8 @@ const MAX_FACTOR: u32 = 128;
 
 pub(crate) struct Slowdown {
     minimum: u32,
+    /// The factor that this member needs for a long step that it is about to make, or 1.
+    planned: u32,
     /// The needs for the factors from 2 on.
     needs: Vec<Need>,
     /// What other members have said last, and until when that counts.
@@ -29,18 +31,23 @@ struct Need {
 
 impl Slowdown {
     pub(crate) fn new(minimum: u32) -> Self {
-        Self { minimum: minimum.clamp(1, MAX_FACTOR), needs: Vec::new(), told: BTreeMap::new() }
+        Self { minimum: minimum.clamp(1, MAX_FACTOR), planned: 1, needs: Vec::new(), told: BTreeMap::new() }
     }
 
     pub(crate) fn factor(&self, now: Duration) -> u32 {
         let told = self.told.values().filter(|(_, until)| now < *until);
-        told.map(|(factor, _)| *factor).fold(self.own_factor(now), u32::max)
+        told.map(|(factor, _)| *factor).fold(self.own_factor(now).max(self.planned), u32::max)
     }
 
     /// Returns the factor that this member's own setting and measurements call for.
     pub(crate) fn own_factor(&self, now: Duration) -> u32 {
         let highest = self.needs.iter().rfind(|need| need.is_held(now));
         highest.map_or(1, |need| need.factor).max(self.minimum)
+    }
+
+    /// Stretches the timeouts by at least this factor until the next call.
+    pub(crate) fn plan(&mut self, factor: u32) {
+        self.planned = factor.min(MAX_FACTOR);
     }
 
     /// Whether this member has lately measured a delay itself.

@@ -27,6 +27,9 @@ pub(crate) const ABSENCE_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(3);
 /// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
 pub(crate) const UNREACHABLE_TIMEOUT: Duration = LEADER_TIMEOUT.saturating_mul(2);
 
+/// The longest migration that a leader survives. A host restarts a member that is silent for longer.
+pub(crate) const MAX_MIGRATION_TIME: Duration = delays::IN_HOST;
+
 // Repeated work
 
 /// A sleep of this length ends after the present step and its sync.

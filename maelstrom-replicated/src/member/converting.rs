@@ -7,7 +7,7 @@
 //! A voter is *unable to lead* from a question until an answer shows otherwise. Its own messages show nothing, since it may be deaf.
 //! Each upgraded member counts that time from its start, so that a new leader does not begin the wait again.
 //!
-//! On a real disk, the leader then keeps a copy of the data. If it can't, it converts nothing, and gives way to another member.
+//! The leader then [migrates](super::migrating) the data.
 
 use std::{rc::Rc, time::Duration};
 
@@ -92,26 +92,6 @@ impl Member {
             if self.would_convert() && self.may_convert(&voters) {
                 return self.log_conversion(&voters);
             }
-        }
-    }
-
-    /// Returns once this leader's disk has a copy of the data that its instance will convert, if any. Only that instance can change
-    /// the data, so the copy has every write from before the conversion.
-    pub(super) async fn keep_unconverted_data(&self) -> Result<()> {
-        let Some(data) = self.replica.unconverted(&self.service.versions) else { return Ok(()) };
-
-        // An older member may serve between the attempts at a conversion that fails, so each would leave a copy.
-        self.service.try_start(&self.node, &self.replica).await?;
-
-        let outcome = self.replica.keep_copy(data)?;
-        loop {
-            if let Some(kept) = outcome.get() {
-                let kept = kept.clone();
-                return kept.map_err(|error| {
-                    error.context("the data is unchanged, since its conversion needs a copy")
-                });
-            }
-            self.node.sleep(POLL_INTERVAL).await;
         }
     }
 

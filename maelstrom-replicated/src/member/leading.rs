@@ -38,6 +38,7 @@ impl Member {
             select(pin!(self.raft.led_term_leaves(term)), pin!(duties)).await;
 
             self.instance.take();
+            self.cancel_migration();
             self.pause.packets.take();
         }
     }
@@ -69,8 +70,8 @@ impl Member {
                 continue;
             };
 
-            if let Err(error) = self.keep_unconverted_data().await {
-                self.resign(&error).await;
+            if self.announce_migration().await.is_err() {
+                self.node.sleep(POLL_INTERVAL).await;
                 continue;
             }
 
@@ -82,7 +83,11 @@ impl Member {
             let Err(error) = ended;
             has_stopped = true;
 
-            if self.instance.take().is_some_and(|instance| instance.has_failed_to_start()) {
+            let has_failed_to_start =
+                self.instance.take().is_some_and(|instance| instance.has_failed_to_start());
+            self.end_failed_migration().await;
+
+            if has_failed_to_start {
                 self.resign(&error).await;
             } else {
                 self.node.log(format_args!("the service has stopped at this member: {}", error.text()));
@@ -145,7 +150,7 @@ impl Member {
                     .map(|batch| self.commit(id, batch).boxed_local());
             }
             let timer = self.with_instance(Instance::advance).map(|time| self.node.sleep(time));
-            if self.with_instance(|instance| instance.has_started) {
+            if self.with_instance(|instance| instance.has_started) && !self.is_migrating.get() {
                 self.fitness.has_failed.set(false);
 
                 if mem::take(&mut is_resuming) {
@@ -166,6 +171,16 @@ impl Member {
         let number = self.replica.header().batches;
         let nonce = || self.node.rng().next_u32();
         let (text, parsed) = batch.records.take().map(Records::into_forms).unzip();
+
+        let migration = parsed.as_ref().filter(|_| self.is_migrating.get());
+        let unmigrated =
+            migration.and_then(|writes| self.replica.unconverted(&wrapper::versions_set_by(writes)));
+        let is_migration = unmigrated.is_some();
+
+        if let Some(data) = unmigrated {
+            let kept = self.keep_unmigrated_data(data).await;
+            kept.inspect_err(|error| self.with_instance(|instance| instance.fail_start(error.clone())))?;
+        }
         let seal = text.as_ref().zip(parsed).map(|(text, parsed)| self.replica.seal(text, parsed, nonce));
 
         loop {
@@ -189,6 +204,10 @@ impl Member {
                     self.replica.header().batches == number + u64::from(text.is_some()),
                     "rule 1: a committed batch has counted once, and no other batch has"
                 );
+
+                if is_migration {
+                    self.finish_migration();
+                }
                 return Ok(batch);
             }
             self.node.sleep(POLL_INTERVAL).await;

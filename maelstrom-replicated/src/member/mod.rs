@@ -25,6 +25,7 @@ mod forwarding;
 mod handover;
 mod leading;
 mod measuring;
+mod migrating;
 mod operating;
 mod pause;
 mod programs;
@@ -92,6 +93,8 @@ pub(crate) struct Member {
     programs: RefCell<BTreeMap<MemberId, Known>>,
     /// For how long each other voter has been unable to lead, while the data awaits a conversion.
     unable_for: RefCell<BTreeMap<MemberId, Duration>>,
+    /// Whether this leader has announced a migration, and not yet committed it.
+    is_migrating: Cell<bool>,
     pause: Pause,
     /// The size of its largest batch since it has last compared its speed with the others.
     largest_batch: Cell<usize>,
@@ -136,6 +139,7 @@ impl Member {
             fitness: Fitness::default(),
             programs: RefCell::default(),
             unable_for: RefCell::default(),
+            is_migrating: Cell::default(),
             pause: Pause::default(),
             largest_batch: Cell::default(),
             is_measuring: Cell::default(),

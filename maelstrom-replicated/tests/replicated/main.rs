@@ -25,6 +25,7 @@ mod restarts;
 mod rig;
 mod rollbacks;
 mod silence;
+mod slow_migrations;
 mod slowness;
 mod time_jumps;
 mod upgrades;

@@ -1,13 +1,14 @@
 //! A cluster that a test drives by hand. Unlike a scenario, the test can see who leads, keep messages back, and exchange disks.
 
 use std::{
+    cell::Cell,
     collections::{BTreeMap, VecDeque},
     time::Duration,
 };
 
 use maelstrom::{
-    Node,
-    driver_api::{AnyEngine, UnstartedNode},
+    Error, Node,
+    driver_api::{AnyEngine, UnstartedNode, wrapper},
     engine::{EngineOptions, Output},
     storage::Snapshot,
 };
@@ -18,6 +19,11 @@ use crate::nodes::Config;
 
 pub(crate) const THREE: [&str; 3] = ["n0", "n1", "n2"];
 pub(crate) const FIVE: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
+
+thread_local! {
+    /// A node sets this to let its present step take so long. Meanwhile it sends and receives nothing.
+    pub(crate) static STEP_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
 
 pub(crate) struct Rig {
     pub(crate) now: Duration,
@@ -33,12 +39,20 @@ pub(crate) struct Rig {
     pub(crate) failures: Vec<String>,
     /// What `init` says in `$deployment`.
     pub(crate) deployment: Value,
+    /// The copies that members have kept before a migration.
+    pub(crate) copies: Vec<(&'static str, Snapshot)>,
+    /// The members that have no room for a copy.
+    pub(crate) full_disks: Vec<&'static str>,
     next_id: u64,
 }
 
 struct Running {
     engine: AnyEngine,
     started_at: Duration,
+    /// The end of a step that takes time.
+    busy_until: Option<Duration>,
+    /// The messages that arrive during that step.
+    unread: Vec<Value>,
 }
 
 impl Rig {
@@ -58,6 +72,8 @@ impl Rig {
             logs: String::new(),
             failures: Vec::new(),
             deployment: Value::Null,
+            copies: Vec::new(),
+            full_disks: Vec::new(),
             next_id: seed << 20,
         };
         for name in names {
@@ -81,7 +97,8 @@ impl Rig {
         let options = EngineOptions::new(self.next_id).stored(self.disks.entry(name).or_default().clone());
         let engine = AnyEngine::new(UnstartedNode::new::<N>(Config::VALUE), options);
 
-        self.running.insert(name, Running { engine, started_at: self.now });
+        self.running
+            .insert(name, Running { engine, started_at: self.now, busy_until: None, unread: Vec::new() });
 
         let init =
             json!({"type": "init", "node_id": name, "node_ids": node_ids, "$deployment": self.deployment});
@@ -176,16 +193,20 @@ impl Rig {
         let end = self.now + Duration::from_millis(millis);
 
         for _ in 0..1_000_000 {
-            let deadlines = self
-                .running
-                .iter()
-                .filter_map(|(name, it)| Some((it.started_at + it.engine.deadline()?, *name)));
+            let deadlines = self.running.iter().filter_map(|(name, it)| {
+                Some((it.busy_until.or_else(|| Some(it.started_at + it.engine.deadline()?))?, *name))
+            });
 
             match (self.in_flight.pop_front(), deadlines.min()) {
                 (Some(message), _) => self.deliver(message),
                 (None, Some((time, name))) if time <= end => {
                     self.now = self.now.max(time);
-                    self.step(name, AnyEngine::advance);
+
+                    if self.running[name].busy_until.is_some() {
+                        self.end_step(name);
+                    } else {
+                        self.step(name, AnyEngine::advance);
+                    }
                 }
                 (None, _) => return self.now = end,
             }
@@ -207,6 +228,8 @@ impl Rig {
 
         if (self.holds)(&message) {
             self.held.push(message);
+        } else if let Some(busy) = self.running.get_mut(dest).filter(|node| node.busy_until.is_some()) {
+            busy.unread.push(message);
         } else if let Some((name, _)) = self.running.get_key_value(dest) {
             self.step(name, |engine, now| engine.receive_str(now, &message.to_string()));
         } else if !dest.starts_with('n') {
@@ -218,11 +241,31 @@ impl Rig {
     }
 
     fn step(&mut self, name: &'static str, step: impl FnOnce(&mut AnyEngine, Duration)) {
-        let Running { engine, started_at } = self.running.get_mut(name).unwrap();
+        let node = self.running.get_mut(name).unwrap();
+        step(&mut node.engine, self.now.saturating_sub(node.started_at));
+
+        match STEP_TIME.take() {
+            Duration::ZERO => self.end_step(name),
+            time => node.busy_until = Some(self.now + time),
+        }
+    }
+
+    fn end_step(&mut self, name: &'static str) {
+        let Running { engine, busy_until, unread, .. } = self.running.get_mut(name).unwrap();
         let mut output = Output::default();
 
-        step(engine, self.now.saturating_sub(*started_at));
+        *busy_until = None;
+        self.in_flight.extend(unread.drain(..));
         engine.take_output(&mut output);
+
+        if let Some((data, outcome)) = wrapper::take_wanted_copy(engine) {
+            if self.full_disks.contains(&name) {
+                outcome.set(Err(Error::crash("the disk is full"))).unwrap();
+            } else {
+                self.copies.push((name, data));
+                outcome.set(Ok(())).unwrap();
+            }
+        }
 
         self.disks.get_mut(name).unwrap().apply(&output.writes);
         self.in_flight

@@ -1,23 +1,34 @@
-//! How a wrapper has its driver [keep](crate::storage::kept_copies) the data from before a conversion of the inner node.
+//! How a wrapper has its driver [keep](crate::storage::kept_copies) the data from before a migration of the inner node.
 
 use super::wrapper::Outer;
-use crate::storage::{
-    Snapshot,
-    kept_copies::{CopyOutcome, Unconverted},
+use crate::{
+    engine::any_engine::AnyEngine,
+    storage::{
+        Snapshot,
+        kept_copies::{CopyOutcome, Unconverted},
+    },
 };
 
-/// Whether the driver has a real disk. A simulation keeps no copies.
-pub fn keeps_copies(ctx: &Outer) -> bool {
-    ctx.runtime().store.keeps_copies.get()
-}
-
-/// Asks a driver that [keeps copies](keeps_copies) for one, which it makes while the node goes on. It logs the outcome.
+/// Asks the driver for a copy, which it makes while the node goes on. A driver without a real disk reports success, and keeps nothing.
 ///
 /// `cluster` is the content of [`COPIED_CLUSTER`](crate::storage::kept_copies::COPIED_CLUSTER). If an earlier request has not begun yet, that never ends.
 pub fn keep_copy(ctx: &Outer, data: Snapshot, cluster: String) -> CopyOutcome {
+    let store = &ctx.runtime().store;
+    if !store.keeps_copies.get() {
+        return CopyOutcome::new(Ok(()).into());
+    }
+
     let unconverted = Unconverted { node: ctx.id().to_string(), data, cluster: Some(cluster) };
     let outcome = CopyOutcome::default();
 
-    ctx.runtime().store.wanted_copy.set(Some((unconverted, CopyOutcome::clone(&outcome))));
+    store.wanted_copy.set(Some((unconverted, CopyOutcome::clone(&outcome))));
     outcome
+}
+
+/// Returns the data of the copy that a wrapper has asked for. From the first call on, the caller has to set the outcome of each copy.
+pub fn take_wanted_copy(engine: &AnyEngine) -> Option<(Snapshot, CopyOutcome)> {
+    let store = &engine.runtime().store;
+
+    store.keeps_copies.set(true);
+    store.wanted_copy.take().map(|(unconverted, outcome)| (unconverted.data, outcome))
 }

@@ -176,6 +176,11 @@ impl Member {
         let wants_report = request.report.is_some();
         let start = request.report.as_ref().and_then(|report| report.recovering_start);
 
+        // A leader that has restarted no longer runs the migration that it has announced.
+        if start.is_some() && self.would_convert() {
+            self.clock.slowdown.borrow_mut().hear(sender.id, 1, self.node.now());
+        }
+
         let mut response = self.raft.on_pre_vote(request).await?;
         response.is_granted &= may_support;
         response.report = wants_report.then(|| Report {

@@ -31,7 +31,7 @@ pub(crate) fn operate(rig: &mut Rig, at: &str, operation: &str, mut fields: Valu
     rig.call_as("operator", at, fields)
 }
 
-fn found(rig: &mut Rig, at: &str, backup: Option<&str>) -> Value {
+pub(crate) fn found(rig: &mut Rig, at: &str, backup: Option<&str>) -> Value {
     operate(rig, at, "found", json!({"charter": {"generation": 0, "backup": backup}}))
 }
 
@@ -40,7 +40,7 @@ fn stored(rig: &Rig, at: &str) -> Value {
     rig.member::<TinyBank>(at).stored().to_batch().to_string().parse().unwrap()
 }
 
-fn load(rig: &mut Rig, at: &str, backup: &str, chunks: &[Value], number: usize) -> Value {
+pub(crate) fn load(rig: &mut Rig, at: &str, backup: &str, chunks: &[Value], number: usize) -> Value {
     let is_last = number + 1 == chunks.len();
     let chunk = json!({"backup": backup, "number": number, "records": chunks[number], "is_last": is_last});
 

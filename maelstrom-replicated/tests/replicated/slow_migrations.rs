@@ -5,7 +5,10 @@ use std::{cell::Cell, time::Duration};
 use maelstrom::{Durable, Error, Result, storage::Storage};
 use serde_json::json;
 
-use crate::rig::{FIVE, Rig, STEP_TIME, THREE, pay};
+use crate::{
+    operators::{found, load},
+    rig::{FIVE, Rig, STEP_TIME, THREE, pay},
+};
 
 const DURATIONS: [Duration; 4] =
     [Duration::from_millis(300), Duration::from_secs(2), Duration::from_secs(8), Duration::from_secs(20)];
@@ -155,6 +158,40 @@ fn members_that_are_upgraded_together_are_down_for_one_migration() {
             assert_eq!(copies, names.iter().map(|name| (*name, "7")).collect::<Vec<_>>());
         }
     }
+}
+
+#[test]
+fn an_older_backup_is_migrated_once() {
+    let old = old_service(&THREE[..1], 0, Duration::from_secs(8));
+    let records = old.member::<Euros>("n0").stored().to_batch().to_string().parse().unwrap();
+
+    let mut rig = Rig::new::<Cents>(&[]);
+    rig.deployment = json!({});
+    THREE.iter().for_each(|name| rig.start::<Cents>(name, &THREE));
+
+    assert_eq!(found(&mut rig, "n0", Some("old"))["type"], "$replicated.found_ok");
+    rig.run(1_000);
+    assert_eq!(load(&mut rig, "n0", "old", &[records], 0)["type"], "$replicated.load_backup_ok");
+
+    assert!(outage(&mut rig, "n1") < DURATION.get() + OVERHEAD);
+    rig.run(8_000);
+    assert_eq!(RUNS.take(), 1);
+}
+
+#[test]
+fn a_leader_that_restarts_during_the_migration_is_replaced_at_once() {
+    let mut rig = old_service(&THREE, 0, Duration::from_secs(8));
+
+    THREE.iter().for_each(|name| rig.kill(name));
+    THREE.iter().for_each(|name| rig.start::<Cents>(name, &THREE));
+    rig.run(5_000);
+    assert_eq!(RUNS.take(), 1);
+
+    let leader = leader_of(&rig, &THREE);
+    rig.start::<Cents>(leader, &THREE);
+
+    assert!(outage(&mut rig, "n0") < DURATION.get() + OVERHEAD);
+    assert_eq!(RUNS.take(), 1);
 }
 
 #[test]

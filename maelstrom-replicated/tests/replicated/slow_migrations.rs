@@ -89,6 +89,15 @@ fn upgrade_followers(rig: &mut Rig, names: &[&'static str]) -> &'static str {
     leader
 }
 
+fn upgrade_all(rig: &mut Rig, names: &[&'static str]) {
+    for name in names {
+        rig.kill(name);
+    }
+    for name in names {
+        rig.start::<Cents>(name, names);
+    }
+}
+
 /// Returns the time until a member replies with 700 cents.
 fn outage(rig: &mut Rig, name: &str) -> Duration {
     let began = rig.now;
@@ -143,8 +152,7 @@ fn members_that_are_upgraded_together_are_down_for_one_migration() {
         for names in [&THREE[..1], &THREE[..2], &THREE, &FIVE] {
             let mut rig = old_service(names, seed, duration);
 
-            names.iter().for_each(|name| rig.kill(name));
-            names.iter().for_each(|name| rig.start::<Cents>(name, names));
+            upgrade_all(&mut rig, names);
 
             let outage = outage(&mut rig, names[0]);
             assert!(outage < duration + OVERHEAD, "{outage:?} for {duration:?}");
@@ -167,7 +175,7 @@ fn an_older_backup_is_migrated_once() {
 
     let mut rig = Rig::new::<Cents>(&[]);
     rig.deployment = json!({});
-    THREE.iter().for_each(|name| rig.start::<Cents>(name, &THREE));
+    upgrade_all(&mut rig, &THREE);
 
     assert_eq!(found(&mut rig, "n0", Some("old"))["type"], "$replicated.found_ok");
     rig.run(1_000);
@@ -182,8 +190,7 @@ fn an_older_backup_is_migrated_once() {
 fn a_leader_that_restarts_during_the_migration_is_replaced_at_once() {
     let mut rig = old_service(&THREE, 0, Duration::from_secs(8));
 
-    THREE.iter().for_each(|name| rig.kill(name));
-    THREE.iter().for_each(|name| rig.start::<Cents>(name, &THREE));
+    upgrade_all(&mut rig, &THREE);
     rig.run(5_000);
     assert_eq!(RUNS.take(), 1);
 
@@ -221,8 +228,7 @@ fn a_slow_migration_that_fails_leaves_no_copy_and_can_be_rolled_back() {
     let mut rig = old_service(&THREE, 0, Duration::from_secs(8));
     FAILS.set(true);
 
-    THREE.iter().for_each(|name| rig.kill(name));
-    THREE.iter().for_each(|name| rig.start::<Cents>(name, &THREE));
+    upgrade_all(&mut rig, &THREE);
     rig.run(40_000);
 
     for name in THREE {

@@ -112,7 +112,7 @@ impl AnyEngine {
         runtime.finish_startup();
 
         // A held start is dropped as a whole.
-        let kept = Some(checkpoint).filter(|_| !runtime.held_start.is_held());
+        let kept = (!runtime.held_start.is_held()).then_some(checkpoint);
         runtime.held_start.end();
 
         runtime.withdraw_messages(kept.map_or(0, |kept| kept.lines), error);

@@ -129,13 +129,14 @@ impl Node {
             listed.push(*path);
 
             let content = format!("{imports}\n#[maelstrom::handlers({rename_all})]\n{}", block(Some(place)));
-            match path.split_once("::") {
-                None => children += &format!("mod {path} {{\n{content}\n}}\n"),
-                Some(("super", name)) => siblings += &format!("mod {name} {{\n{content}\n}}\n"),
+            let (place, module) = match path.split_once("::") {
+                None => (&mut children, format!("mod {path} {{\n{content}\n}}\n")),
+                Some(("super", name)) => (&mut siblings, format!("mod {name} {{\n{content}\n}}\n")),
                 Some((outer, name)) => {
-                    children += &format!("mod {outer} {{ pub mod {name} {{\n{content}\n}} }}\n")
+                    (&mut children, format!("mod {outer} {{ pub mod {name} {{\n{content}\n}} }}\n"))
                 }
-            }
+            };
+            place.push_str(&module);
         }
 
         let (listed, own_block, driver) = (listed.join(", "), block(None), self.driver());

@@ -96,14 +96,14 @@ fn parameter_types(model: &Model, names: &Names) -> TokenStream {
     let impls = fields.enumerate().map(|(index, (event, field))| {
         let (cfg, ty, index) = (&event.callee.cfg, &field.ty, Literal::usize_unsuffixed(index));
 
-        let (generics, named) = with_name_for(ty, &model.generics, model, names);
+        let (generics, parameter) = with_name_for(ty, &model.generics, model, names);
         let (impl_generics, _, where_clause) = generics.split_for_impl();
 
         quote! {
             #cfg
             #allow_lints
             impl #impl_generics #module::EventParameter<#handlers, #index> for #self_ty #where_clause {
-                type Type = #named;
+                type Type = #parameter;
             }
         }
     });

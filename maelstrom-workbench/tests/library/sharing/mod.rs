@@ -2,6 +2,7 @@
 
 mod descriptions;
 mod indexes;
+mod modules;
 mod openapi;
 mod openapi_forms;
 mod openapi_names;

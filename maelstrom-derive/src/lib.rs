@@ -124,13 +124,16 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// A caller may also qualify a handler with its module, as in `ctx.peer(node).interest().due()` and
 /// `BankEvent::Interest(interest::BankEvent::Pay)`. That is needed only if names clash:
 ///
-/// - A message has the name of a module, a part or a protocol of the node.
+/// - A message has the name of a module, a part or a protocol of the node, or of a method that every type has, such as `into`.
 /// - An event has the variant of a part, or of an event in another block. Each module then has an enum of its own.
 ///
 /// Logs, reports and the options of a test call an event by its module and its method, as in `interest.pay`.
 ///
-/// A module with events has the name `BankEvent` without an import. If that module is not a child of the node's module, importing the name
-/// explicitly is an error.
+/// A module with events has the name `BankEvent` without an import. If that module is not a child of the node's module, the name is a type
+/// alias there, so don't import the enum a second time. If the node has `names(event = …)`, repeat that on the module.
+///
+/// Each module has a payload enum and a client of its own, with only its messages. They are named like the node's, so within the module, the
+/// node's client is `super::BankClient`.
 ///
 /// On `impl Trait for Node`, in any module, this attribute implements a `#[maelstrom::protocol]` that the node lists.
 ///

@@ -6,22 +6,28 @@ use quote::{format_ident, quote};
 use super::{Names, allow_lints, docs_or, parts, relaxed_lints, type_docs};
 use crate::model::{Block, EventField, EventHandler, Model};
 
-/// Generates the node's enum and its `Debug`, with the variants and the match arms that its modules add.
-pub(super) fn expand(
-    model: &Model,
-    names: &Names,
-    module_variants: &TokenStream,
-    module_arms: &TokenStream,
-) -> TokenStream {
+/// The variants that a node's modules add to its enum.
+#[derive(Default)]
+pub(super) struct ModuleVariants {
+    pub(super) variants: TokenStream,
+    pub(super) debug_arms: TokenStream,
+    /// Whether one of the variants has no `cfg`.
+    pub(super) is_certain: bool,
+}
+
+/// Generates the node's enum and its `Debug`.
+pub(super) fn expand(model: &Model, names: &Names, of_modules: &ModuleVariants) -> TokenStream {
+    let ModuleVariants { variants: module_variants, debug_arms: module_arms, is_certain } = of_modules;
     let (event, relaxed_lints) = (&names.event, relaxed_lints(model));
     let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
 
     let about = type_docs(&format!("The events of timers and injectors for `{}`.", model.name), model);
     let part_variants = model.node_parts().map(|part| parts::event_variant_declaration(part, model, names));
-    let declaration = declaration(model, event, &quote!(#(#part_variants)* #module_variants));
+    let declaration = declaration(model, event, &quote!(#(#part_variants)* #module_variants), *is_certain);
 
     let (arms, part_arms) = (debug_arms(model, names), parts::debug_arms(model, names));
-    let marker_arm = needs_marker(model).then(|| quote!(Self::__Parameters(never, _) => match *never {},));
+    let marker_arm =
+        needs_marker(model, *is_certain).then(|| quote!(Self::__Parameters(never, _) => match *never {},));
 
     quote! {
         #about
@@ -43,12 +49,17 @@ pub(super) fn expand(
 }
 
 /// Generates an enum with a variant for each event of the block, followed by `further_variants`.
-pub(super) fn declaration(model: &Model, name: &Ident, further_variants: &TokenStream) -> TokenStream {
+pub(super) fn declaration(
+    model: &Model,
+    name: &Ident,
+    further_variants: &TokenStream,
+    has_module_variant: bool,
+) -> TokenStream {
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
     let (allow_lints, variants) = (allow_lints(model), model.events.iter().map(variant));
 
     let types = model.generics.type_params().map(|ty| &ty.ident);
-    let marker = needs_marker(model).then(|| {
+    let marker = needs_marker(model, has_module_variant).then(|| {
         quote! {
             #[doc(hidden)]
             __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> (#(#types,)*)>),
@@ -67,10 +78,12 @@ pub(super) fn declaration(model: &Model, name: &Ident, further_variants: &TokenS
 
 /// Returns whether the enum needs a variant that is never used: for type parameters that no other variant may use, or
 /// because there may be no other (a match on a reference to an empty enum needs an arm).
-pub(super) fn needs_marker(model: &Model) -> bool {
-    model.generics.type_params().next().is_some()
-        || (model.node_parts().next().is_none()
-            && model.events.iter().all(|event| event.callee.cfg.is_some()))
+pub(super) fn needs_marker(model: &Model, has_module_variant: bool) -> bool {
+    let has_variant = has_module_variant
+        || model.node_parts().next().is_some()
+        || model.events.iter().any(|event| event.callee.cfg.is_none());
+
+    model.generics.type_params().next().is_some() || !has_variant
 }
 
 /// Generates the arms of `Debug` for the events of the block.

@@ -118,7 +118,7 @@ fn impl_block(
         tokens.extend(match model.block {
             Block::Handlers => modules::block::expand(&model, &names),
             _ if model.has_modules() => modules::link::invocation(&model, &names, options, &block),
-            _ => events::expand(&model, &names, &TokenStream::new(), &TokenStream::new()),
+            _ => events::expand(&model, &names, &events::ModuleVariants::default()),
         });
         tokens.extend(client::expand(&model, &names));
         tokens.extend(guards::expand(&model, &names));
@@ -328,6 +328,13 @@ fn unlinted(copy: TokenStream) -> TokenStream {
         token
     };
     copy.into_iter().map(mark).collect()
+}
+
+/// Marks a copy of the user's name for a field or a method as the macro's output. The user's `allow` of its spelling covers only the original.
+fn unlinted_name(name: &Ident) -> Ident {
+    let mut copy = name.clone();
+    copy.set_span(name.span().resolved_at(Span::call_site()));
+    copy
 }
 
 /// Returns the type of the node's state, which handlers share if an `async` one takes `&self`.

@@ -284,7 +284,6 @@ fn format_event(model: &Model, names: &Names) -> TokenStream {
         fn fmt_event(event: &#event #ty_generics, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
             match event {
                 #arms
-                #[allow(unreachable_patterns)]
                 _ => ::core::unreachable!(),
             }
         }
@@ -301,10 +300,10 @@ fn last_arm(
     let event = &names.event;
 
     if model.block == Block::Handlers {
-        Some(quote!(#[allow(unreachable_patterns)] _ => ::core::unreachable!(),))
+        Some(quote!(_ => ::core::unreachable!(),))
     } else if model.has_modules() {
-        Some(quote!(#[allow(unreachable_patterns)] event => #of_modules,))
+        Some(quote!(event => #of_modules,))
     } else {
-        events::needs_marker(model).then(|| quote!(#event::__Parameters(never, _) => match #never {},))
+        events::needs_marker(model, false).then(|| quote!(#event::__Parameters(never, _) => match #never {},))
     }
 }

@@ -7,7 +7,7 @@
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 
-use super::{Names, allow_lints, client};
+use super::{Names, allow_lints, client, unlinted_name};
 use crate::{
     mistakes::{Receiver, UnknownMethod},
     model::Model,
@@ -19,7 +19,7 @@ pub(super) fn expand(calls: &[UnknownMethod], model: &Model, names: &Names) -> T
 
     let items = calls.iter().enumerate().map(|(index, call)| {
         let (extension, method, bound) =
-            (format_ident!("__Unknown{index}"), &call.method, bound(call, model));
+            (format_ident!("__Unknown{index}"), unlinted_name(&call.method), bound(call, model));
         let parameters = (0..call.arguments).map(|_| quote!(_: impl ::core::marker::Sized));
 
         let implementation = match call.receiver {

@@ -56,8 +56,8 @@ fn within(token: &TokenTree, owns_self: bool) -> Option<TokenTree> {
             continue;
         }
 
-        let is_argument = matches!(before, [.., receiver, dot, name]
-            if !is_word(receiver, "self") && is_punct(dot, '.') && is_word(name, METHOD));
+        let is_argument = matches!(before, [receiver @ .., dot, name]
+            if !ends_in_field_of_self(receiver) && is_punct(dot, '.') && is_word(name, METHOD));
         let inner = within(token, owns_self);
         let annotated = is_argument.then(|| callback(inner.as_ref().unwrap_or(token), owns_self)).flatten();
 
@@ -66,6 +66,17 @@ fn within(token: &TokenTree, owns_self: bool) -> Option<TokenTree> {
         }
     }
     is_changed.then(|| with_tokens(group, tokens.into_iter().collect()))
+}
+
+/// Returns whether the tokens end in `self` or `self.a.b`. Such a receiver is the user's own type, because `on_reply` would move a call out of it.
+fn ends_in_field_of_self(tokens: &[TokenTree]) -> bool {
+    match tokens {
+        [.., last] if is_word(last, "self") => true,
+        [owner @ .., dot, TokenTree::Ident(_) | TokenTree::Literal(_)] if is_punct(dot, '.') => {
+            ends_in_field_of_self(owner)
+        }
+        _ => false,
+    }
 }
 
 /// Returns the argument of `on_reply` with the type of the node, if it is a callback that lacks it.
@@ -139,6 +150,7 @@ mod tests {
             quote!(own.on_reply(a, b, c | d)),
             quote!(own.on_reply()),
             quote!(self.on_reply(|a, b, c| {})),
+            quote!(self.own.0.on_reply(|a, b, c| self.count += 1)),
             quote!(on_reply(|a, b, c| {})),
             quote!(
                 fn nested(call: Call) {

@@ -77,7 +77,6 @@ impl ::maelstrom::Node for Raft {
                 Self::heartbeat(state);
                 ::core::result::Result::Ok(())
             }
-            #[allow(unreachable_patterns)]
             event => <RaftEvent>::__handle(state, ctx, event),
         }
     }
@@ -86,7 +85,6 @@ impl ::maelstrom::Node for Raft {
             RaftEvent::Heartbeat { .. } => {
                 ::maelstrom::__private::EventName::of_timer("Heartbeat", "heartbeat")
             }
-            #[allow(unreachable_patterns)]
             event => <RaftEvent>::__name(event),
         }
     }
@@ -385,7 +383,6 @@ impl ::maelstrom::__private::Handlers<RaftHandlers> for Raft {
                 Self::expire(state, term);
                 ::core::result::Result::Ok(())
             }
-            #[allow(unreachable_patterns)]
             _ => ::core::unreachable!(),
         }
     }
@@ -394,7 +391,6 @@ impl ::maelstrom::__private::Handlers<RaftHandlers> for Raft {
             __RaftHandlersEvent::Expire { .. } => {
                 ::maelstrom::__private::EventName::of_method("Expire", "expire")
             }
-            #[allow(unreachable_patterns)]
             _ => ::core::unreachable!(),
         }
     }
@@ -418,7 +414,6 @@ impl ::maelstrom::__private::Handlers<RaftHandlers> for Raft {
                     .finish()
             }
             __RaftHandlersEvent::Expire { .. } => f.write_str("Expire"),
-            #[allow(unreachable_patterns)]
             _ => ::core::unreachable!(),
         }
     }
@@ -543,7 +538,7 @@ where
 {
     type Type = S;
 }
-#[allow(dead_code, non_snake_case, unreachable_pub, unused_imports)]
+#[allow(dead_code, unreachable_pub, unused_imports)]
 mod __RaftHandlersEventImport {
     mod parent {
         pub(crate) use super::super::super::*;
@@ -672,7 +667,6 @@ impl ::core::fmt::Debug for RaftEvent {
 #[doc(hidden)]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-#[allow(unreachable_patterns, unused_variables)]
 impl RaftEvent {
     fn __handle(
         state: &mut <Raft as ::maelstrom::Node>::State,
@@ -709,7 +703,7 @@ impl election::RaftHandlers {
     pub(crate) const EVENTS_ARE_MERGED: ::core::primitive::bool = true;
 }
 #[doc(hidden)]
-#[allow(dead_code, non_snake_case, unreachable_pub, unused_imports)]
+#[allow(dead_code, unreachable_pub, unused_imports)]
 pub(crate) mod __RaftEvent {
     pub use super::RaftEvent;
     pub mod alias {
@@ -719,11 +713,10 @@ pub(crate) mod __RaftEvent {
 }
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-#[allow(non_snake_case)]
 impl RaftEvent {
     /// Returns an event of the module `election` unchanged.
     #[doc(hidden)]
-    pub fn Election(event: Self) -> Self {
+    pub const fn Election(event: Self) -> Self {
         event
     }
 }

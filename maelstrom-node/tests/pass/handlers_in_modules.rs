@@ -1,6 +1,7 @@
 //! A node whose handlers are in several modules.
 
 #![deny(warnings, missing_docs, unreachable_pub, missing_debug_implementations)]
+#![forbid(unreachable_patterns, unused_variables)]
 
 use std::{cell::Cell, collections::BTreeMap};
 
@@ -56,6 +57,12 @@ mod calendar {
             fn next_day(&mut self) {
                 self.days += 1;
             }
+
+            #[event]
+            #[allow(non_snake_case)]
+            fn audit(&mut self, dayCount: u64) {
+                self.days = dayCount;
+            }
         }
     }
 }
@@ -86,6 +93,16 @@ mod count {
         async fn sum(&self, ctx: &Context<Self>) -> Result<u64> {
             Ok(self.votes.get() + ctx.peer("n2").vote().await?)
         }
+    }
+}
+
+/// The node's enum has exactly the events of its modules.
+pub fn name(event: &BankEvent) -> &'static str {
+    const QUALIFIED: BankEvent = BankEvent::Days(calendar::days::BankEvent::NextDay);
+
+    match (event, &QUALIFIED) {
+        (BankEvent::NextDay, BankEvent::NextDay) => "next day",
+        (BankEvent::Audit { .. }, _) | (_, BankEvent::Audit { .. }) => "audit",
     }
 }
 

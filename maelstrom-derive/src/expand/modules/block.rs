@@ -75,7 +75,7 @@ fn event_type(model: &Model, names: &Names) -> TokenStream {
     };
 
     let about = doc(&format!("The events of timers and injectors for `{}`.", model.name));
-    let declaration = events::declaration(model, &separate, &TokenStream::new());
+    let declaration = events::declaration(model, &separate, &TokenStream::new(), false);
 
     quote! {
         #about
@@ -132,7 +132,7 @@ fn public_name(model: &Model, names: &Names) -> TokenStream {
 
     // An import takes each namespace that exists. The function always does, and the node's module then hides the fallback.
     quote! {
-        #[allow(dead_code, non_snake_case, unreachable_pub, unused_imports)]
+        #[allow(dead_code, unreachable_pub, unused_imports)]
         mod #search {
             mod parent {
                 pub(crate) use super::super::super::*;

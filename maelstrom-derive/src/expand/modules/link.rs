@@ -14,7 +14,7 @@ use super::{
 use crate::{
     check::{self, EventOption},
     errors::Errors,
-    expand::{Names, allow_lints, doc, events, parts},
+    expand::{Names, allow_lints, doc, events, parts, unlinted, unlinted_name},
     model::{Block, Model, Part, PartKind},
     parse,
     reader::Reader,
@@ -71,7 +71,12 @@ pub(crate) fn expand(reader: Reader, input: TokenStream) -> syn::Result<(TokenSt
     let names = &Names::new(model, &item.stream());
     let linked = Linked { model, names, is_merged: have_distinct_variants(model, &modules), modules };
 
-    let mut tokens = events::expand(model, names, &linked.variants(), &linked.debug_arms());
+    let mut all_events = linked.modules.iter().flat_map(|(_, events)| *events);
+    let is_certain = !linked.is_merged || all_events.any(|event| event.cfg().is_empty());
+    let of_modules =
+        events::ModuleVariants { variants: linked.variants(), debug_arms: linked.debug_arms(), is_certain };
+
+    let mut tokens = events::expand(model, names, &of_modules);
     tokens.extend(linked.dispatch(&mut errors));
     tokens.extend(linked.merging());
     Ok((tokens, errors.into_vec()))
@@ -118,11 +123,15 @@ impl Linked<'_> {
 
             let variants = events.iter().enumerate().map(|(index, event)| {
                 let fields = event.parameters.iter().zip(self.parameter_types(part, events, index));
-                let fields = fields.map(|(Parameter { docs, name }, ty)| quote!(#(#docs)* #name: #ty,));
+                let fields = fields.map(|(Parameter { docs, name }, ty)| {
+                    let (docs, name) = (unlinted(quote!(#(#docs)*)), unlinted_name(name));
+                    quote!(#docs #name: #ty,)
+                });
                 let fields = (!event.parameters.is_empty()).then(|| quote!({ #(#fields)* }));
 
                 let (attrs, variant) = (&event.attrs, event.variant());
-                quote!(#(#attrs)* #variant #fields,)
+                let attrs = unlinted(quote!(#(#attrs)*));
+                quote!(#attrs #variant #fields,)
             });
             variants.collect()
         });
@@ -195,7 +204,6 @@ impl Linked<'_> {
         quote! {
             #[doc(hidden)]
             #allow_lints
-            #[allow(unreachable_patterns, unused_variables)]
             impl #impl_generics #event #ty_generics #where_clause {
                 fn __handle(
                     #state: &mut <#self_ty as #krate::Node>::State,
@@ -279,20 +287,20 @@ impl Linked<'_> {
         }
         let (event, source) = (&self.names.event, import_module(self.names));
         let blocks = self.modules.iter().map(|(part, _)| parts::block_ty(part, self.model, self.names));
-        let qualified_forms = self.qualified_forms();
+        let (function, qualified_forms) = (unlinted_name(event), self.qualified_forms());
 
         // A module imports `alias::#event` by name. Here that name is no type, so it leaves the type to the glob import.
         Some(quote! {
             #(impl #blocks { pub(crate) const EVENTS_ARE_MERGED: ::core::primitive::bool = true; })*
 
             #[doc(hidden)]
-            #[allow(dead_code, non_snake_case, unreachable_pub, unused_imports)]
+            #[allow(dead_code, unreachable_pub, unused_imports)]
             pub(crate) mod #source {
                 pub use super::#event;
 
                 pub mod alias {
                     #[doc(hidden)]
-                    pub fn #event() {}
+                    pub fn #function() {}
                 }
             }
 
@@ -306,9 +314,9 @@ impl Linked<'_> {
         let (impl_generics, ty_generics, where_clause) = self.model.generics.split_for_impl();
 
         let functions = self.modules.iter().map(|(part, _)| {
-            let variant = self.model.reader.unlinked(part.variant.clone());
+            let variant = format_ident!("{}", part.variant, span = Span::call_site());
             let about = doc(&format!("Returns an event of the module `{}` unchanged.", part.field));
-            quote!(#about #[doc(hidden)] pub fn #variant(event: Self) -> Self { event })
+            quote!(#about #[doc(hidden)] pub const fn #variant(event: Self) -> Self { event })
         });
 
         // A variant without fields hides the function of the same name. A call then dereferences that variant.
@@ -333,7 +341,6 @@ impl Linked<'_> {
 
         quote! {
             #allow_lints
-            #[allow(non_snake_case)]
             impl #impl_generics #event #ty_generics #where_clause {
                 #(#functions)*
             }

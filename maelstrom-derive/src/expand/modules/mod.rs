@@ -13,7 +13,7 @@ pub(super) mod block;
 pub(super) mod link;
 mod summary;
 
-use proc_macro2::{Ident, TokenStream};
+use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
 use syn::{Generics, parse_quote};
 
@@ -46,5 +46,5 @@ fn callback_name(names: &Names) -> Ident {
 
 /// Returns the name of the hidden module through which a child module imports the node's event enum.
 fn import_module(names: &Names) -> Ident {
-    format_ident!("__{}", names.public_event)
+    format_ident!("__{}", names.public_event, span = Span::call_site())
 }

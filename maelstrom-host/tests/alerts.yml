@@ -220,3 +220,26 @@ tests:
         eval_time: 11m
         exp_samples:
           - { labels: '{alertname="MaelstromCompactionFailing"}', value: 1 }
+
+  - name: one type of request begins to crash at one host and recovers, while others crash rarely or are refused
+    interval: 1m
+    input_series:
+      - { series: 'maelstrom_requests_total{service="shop", node="n1", type="pay"}', values: 0+20x40 }
+      - { series: 'maelstrom_requests_total{service="shop", node="n2", type="pay"}', values: 0+20x40 }
+      - { series: 'maelstrom_request_errors_total{service="shop", node="n1", type="pay", code="13"}', values: 0x10 4+4x9 40x19 }
+      - { series: 'maelstrom_requests_total{service="shop", node="n1", type="read"}', values: 0+1000x40 }
+      - { series: 'maelstrom_request_errors_total{service="shop", node="n1", type="read", code="13"}', values: 0+40x40 }
+      - { series: 'maelstrom_request_errors_total{service="shop", node="n1", type="read", code="20"}', values: 0+500x40 }
+      - { series: 'maelstrom_requests_total{service="shop", node="n1", type="close"}', values: 0x12 2x27 }
+      - { series: 'maelstrom_request_errors_total{service="shop", node="n1", type="close", code="13"}', values: 0x12 2x27 }
+    promql_expr_test:
+      - expr: count by (alertname, type) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, type) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - { labels: '{alertname="MaelstromRequestsCrashing", type="pay"}', value: 1 }
+      - expr: count by (alertname, type) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []

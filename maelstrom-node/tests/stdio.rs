@@ -259,9 +259,9 @@ fn stdout_carries_messages_only_and_logs_have_node_and_time() {
     assert!(lines.iter().all(|line| line.starts_with(r#"{"src":"n1","dest":""#)));
     let stderr = without_stalls(&stderr);
     let logs: Vec<&str> = stderr.lines().collect();
-    assert_eq!(logs.len(), 4, "{stderr}");
+    assert_eq!(logs.len(), 3, "{stderr}");
     for (log, text) in
-        logs.iter().zip(["- ignored a line that is not a message", "n1 one 1", "n1 and two", "n1 bye"])
+        logs.iter().zip(["- ignored a line that is not a message", r"n1 one 1\nand two", "n1 bye"])
     {
         let (time, rest) = log.split_once(' ').unwrap();
         assert!(rest.starts_with(text), "{log}");

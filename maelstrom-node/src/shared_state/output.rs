@@ -5,9 +5,15 @@
 
 use std::{any::Any, fmt, ops::Range, time::Duration};
 
-use super::{observed::notice::Notice, observed::rules::Rule, tokio_limitation::TokioLimitation};
+use super::{
+    observed::{notice::Notice, rules::Rule},
+    tokio_limitation::TokioLimitation,
+};
 use crate::{
-    base::wire::{NodeId, write_json, write_string},
+    base::{
+        logging::one_line::OneLine,
+        wire::{NodeId, write_json, write_string},
+    },
     storage::Batch,
 };
 
@@ -54,7 +60,7 @@ pub struct LogLine {
     pub time: Duration,
     /// The node; `None` before `init`.
     pub node: Option<NodeId>,
-    /// The text, which may have several lines.
+    /// The text. Its line breaks are displayed as escapes, such as `\n`, so a client's text can't begin a line of the log.
     pub text: String,
 }
 
@@ -116,11 +122,7 @@ impl fmt::Display for LogLine {
         let (secs, micros) = (self.time.as_secs(), self.time.subsec_micros());
         let (hour, minute, second) = (secs / 3600 % 24, secs / 60 % 60, secs % 60);
         let node = self.node.as_deref().unwrap_or("-");
-        for (i, text) in self.text.lines().enumerate() {
-            let newline = if i > 0 { "\n" } else { "" };
-            write!(f, "{newline}{hour:02}:{minute:02}:{second:02}.{micros:06} {node} {text}")?;
-        }
-        Ok(())
+        write!(f, "{hour:02}:{minute:02}:{second:02}.{micros:06} {node} {}", OneLine(&self.text))
     }
 }
 

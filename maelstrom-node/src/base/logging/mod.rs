@@ -15,6 +15,7 @@ mod filter;
 pub(crate) mod inherited;
 #[cfg(feature = "log")]
 mod logger;
+pub(crate) mod one_line;
 pub(crate) mod panic_sites;
 #[cfg(any(feature = "log", feature = "tracing"))]
 mod scope;

@@ -162,6 +162,8 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
         return lockstep::drive(node, interception, stdout);
     }
 
+    logging::one_line::escape_panic_messages();
+
     if let Some(embedded) = node.messages.embedded_anywhere() {
         (embedded.check_thread)().map_err(Error::not_supported)?;
     }

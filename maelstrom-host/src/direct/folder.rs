@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Error, Result};
+use maelstrom::{Error, NodeId, Result};
 use tokio::sync::watch;
 use tokio_rustls::rustls::{
     ClientConfig, RootCertStore, ServerConfig,
@@ -55,6 +55,8 @@ struct State {
     contents: Arc<Contents>,
     /// Why the present files are not in use.
     failure: Option<String>,
+    /// The members that a new list must not omit. Only a host knows them.
+    voters: Vec<NodeId>,
 }
 
 pub(crate) struct Contents {
@@ -101,7 +103,11 @@ impl Folder {
 
         contents.check_authorities(path, &mut dropped)?;
 
-        let state = Arc::new(watch::Sender::new(State { contents: Arc::new(contents), failure: None }));
+        let state = Arc::new(watch::Sender::new(State {
+            contents: Arc::new(contents),
+            failure: None,
+            voters: Vec::new(),
+        }));
         let (path, watched) = (std::path::absolute(path)?, Arc::downgrade(&state));
 
         // A slow disk must not hold up a connection.
@@ -119,6 +125,11 @@ impl Folder {
     pub(super) fn trust(&self) -> Trust {
         let contents = self.contents();
         Trust { authorities: contents.authorities.clone(), issuer: contents.own.issuer.clone() }
+    }
+
+    #[cfg(feature = "cli")]
+    pub(super) fn set_voters(&self, voters: Vec<NodeId>) {
+        self.0.send_modify(|state| state.voters = voters);
     }
 
     pub(super) fn failure(&self) -> Option<String> {
@@ -299,8 +310,10 @@ fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>, mut dropped:
         }
 
         let former = Arc::clone(&state.borrow().contents);
-        match files.and_then(|files| update(&path, former, files, &mut dropped)) {
-            Ok(contents) => _ = state.send_replace(State { contents, failure: None }),
+        let voters = state.borrow().voters.clone();
+
+        match files.and_then(|files| update(&path, former, files, &voters, &mut dropped)) {
+            Ok(contents) => state.send_modify(|it| (it.contents, it.failure) = (contents, None)),
             Err(error) if state.borrow().failure.as_deref() == Some(error.text()) => {}
             Err(error) => {
                 warn!("the former files stay in use: {}", error.text());
@@ -314,6 +327,7 @@ fn update(
     path: &Path,
     former: Arc<Contents>,
     files: Files,
+    voters: &[NodeId],
     dropped: &mut DroppedAuthorities,
 ) -> Result<Arc<Contents>> {
     if files == former.files {
@@ -325,6 +339,10 @@ fn update(
     if *holder != former.own.holder {
         return Err(wrong(&path.join(IDENTITY))(format!("it is now for {holder} of `{}`", holder.service)));
     }
+    contents
+        .members
+        .require_voters(&former.members, voters)
+        .map_err(|error| wrong(&path.join(MEMBERS))(error.text()))?;
     contents.check_authorities(path, dropped)?;
 
     info!("the new files in {} are in use", path.display());

@@ -249,6 +249,12 @@ impl HostTransport for Transport {
         Some(Network { links, certificates, folder_failure: folder.failure(), trust: folder.trust() })
     }
 
+    fn set_voters(&self, voters: Vec<NodeId>) {
+        if let Some(folder) = self.folder() {
+            folder.set_voters(voters);
+        }
+    }
+
     async fn send_to_node(&self, ToNode { receiver, line, number, is_replicated }: ToNode<'_>) -> Result<()> {
         let bytes = line.len();
         if receiver == self.node.as_str() {

@@ -41,6 +41,21 @@ impl Members {
         &self.0
     }
 
+    /// Fails if this list omits a voter that the `former` list has, which would cut that voter off.
+    pub(super) fn require_voters(&self, former: &Self, voters: &[NodeId]) -> Result<()> {
+        let omitted = former.ids().filter(|id| voters.contains(id) && self.address_of(id).is_none());
+        let omitted: Vec<&str> = omitted.map(NodeId::as_str).collect();
+
+        if omitted.is_empty() {
+            return Ok(());
+        }
+        Err(Error::precondition_failed(format_args!(
+            "it omits members that still vote ({}): run `set-addresses` with all members, and copy the credentials again; or first run \
+             `remove-member`",
+            omitted.join(", ")
+        )))
+    }
+
     fn add(&mut self, entry: &str) -> Result<()> {
         let parsed = entry
             .split_once('=')
@@ -159,6 +174,32 @@ mod tests {
                         "{text:?}"
                     );
                 }
+            }
+        }
+    }
+
+    #[test]
+    fn a_list_is_refused_exactly_if_it_drops_a_voter() {
+        let ids = |set: u8| (0..4).filter(move |bit| set & 1 << bit != 0).map(|bit| format!("n{bit}"));
+        let list = |set| {
+            ids(set)
+                .map(|id| format!("{id}={id}:7400"))
+                .collect::<Vec<_>>()
+                .join(",")
+                .parse::<Members>()
+                .unwrap()
+        };
+
+        for (former, new) in (1..16).flat_map(|former| (1..16).map(move |new| (former, new))) {
+            for voters in 0..16 {
+                let names: Vec<NodeId> = ids(voters).map(|id| id.as_str().into()).collect();
+                let outcome = list(new).require_voters(&list(former), &names);
+
+                assert_eq!(
+                    outcome.is_err(),
+                    former & voters & !new != 0,
+                    "{former:04b} {new:04b} {voters:04b}"
+                );
             }
         }
     }

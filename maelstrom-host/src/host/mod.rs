@@ -89,7 +89,7 @@ pub struct HostConfig {
     pub program: PathBuf,
     pub arguments: Vec<OsString>,
     pub timing: Timing,
-    pub metrics: Option<ListenAddress>,
+    pub metrics: Vec<ListenAddress>,
     /// Prometheus may ask by this name. `None` unless the transport has a list of addresses.
     pub listed_name: Option<ListedName>,
     /// Where the host publishes its health.
@@ -192,8 +192,7 @@ impl<T: HostTransport> Supervisor<T> {
         let admission = Admission::new(config.service.clone(), &config.id, contents)
             .map_err(|refusal| config.explain(&refusal))?;
 
-        let serve = |address| Metrics::serve(address, &service, &config);
-        let metrics = config.metrics.as_ref().map(serve).transpose()?;
+        let metrics = (!config.metrics.is_empty()).then(|| Metrics::serve(&service, &config)).transpose()?;
 
         let id = format!("{:016x}", rand::random::<u64>());
         let transport = open(&config.id, &id).await?;
@@ -330,6 +329,12 @@ impl<T: HostTransport> Supervisor<T> {
         let own = self.report();
         let reports = Reports::sorted(self.neighbours.all().chain([&own]).cloned().collect());
         let problems = Health::of(&reports, None).problems;
+
+        // The best informed member counts, since this one may have missed a removal.
+        if let Some(seats) = reports.seats() {
+            let voters = seats.iter().filter(|(_, seat)| seat.is_voter).map(|(id, _)| id.clone());
+            self.transport.set_voters(voters.collect());
+        }
 
         let health = check_health(&own).map_err(str::to_owned);
         let readiness = problems.first().map_or_else(|| health.clone(), |problem| Err(problem.to_string()));

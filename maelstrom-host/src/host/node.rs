@@ -135,7 +135,7 @@ impl Node {
         if self.has_failed_to_start {
             deployment["wants_openapi_on_request"] = true.into();
         }
-        if config.metrics.is_some() {
+        if !config.metrics.is_empty() {
             deployment["wants_sync_times"] = true.into();
         }
 

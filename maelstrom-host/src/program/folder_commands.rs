@@ -254,7 +254,7 @@ fn warn_of_changes(former: &Members, members: &Members) {
     for (id, old) in former.entries() {
         match members.address_of(id) {
             None => warn(format_args!(
-                "{id} is no longer listed, so the new credentials lock it out. If it is still a member, run this again with all members"
+                "{id} is no longer listed, so the new credentials lock it out. If it is still a member, run this again with all members: running hosts refuse a list that omits a voter"
             )),
             Some(new) if (new.port, new.loopback()) != (old.port, old.loopback()) => {
                 warn(format_args!("the host of {id} listens at {new} only from its next start"));

@@ -1,8 +1,9 @@
 //! The commands `run` and `single`: a host, and any gateway in the same process.
 
 use std::{
+    collections::BTreeSet,
     ffi::OsString,
-    net::{IpAddr, Ipv4Addr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
     path::{Path, PathBuf},
     pin::pin,
     sync::Arc,
@@ -81,6 +82,13 @@ pub(super) async fn run_member(
         node.into_config(service, own.name.as_str().into(), contents.members.ids().cloned().collect(), data);
     config.listed_name = Some(listed_name(folder.clone()));
 
+    // With another `--listen`, the listed address is a port that a container or a tunnel forwards.
+    if let Some(own) = listed.loopback()
+        && listener.local_addr()?.ip().is_loopback()
+    {
+        config.metrics = config.metrics.into_iter().flat_map(|address| on_loopback(address, own)).collect();
+    }
+
     run(config, http, Some((listener, folder))).await
 }
 
@@ -122,7 +130,7 @@ impl NodeArguments {
             program,
             arguments,
             timing,
-            metrics,
+            metrics: metrics.into_iter().collect(),
             listed_name: None,
             verdicts: Verdicts::default(),
             hide_secrets: |_| {},
@@ -208,6 +216,17 @@ fn listed_name(folder: Folder) -> ListedName {
     })
 }
 
+/// Narrows `:PORT` to a member's own loopback address, which Prometheus scrapes, and to 127.0.0.1, which Compose probes.
+fn on_loopback(address: ListenAddress, own: IpAddr) -> Vec<ListenAddress> {
+    match address {
+        ListenAddress::Ip(socket) if socket.ip() == Ipv6Addr::UNSPECIFIED => {
+            let ips = BTreeSet::from([own, Ipv4Addr::LOCALHOST.into()]);
+            ips.into_iter().map(|ip| ListenAddress::Ip((ip, socket.port()).into())).collect()
+        }
+        _ => vec![address],
+    }
+}
+
 /// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.
 fn default_address(listed: &Address) -> ListenAddress {
     let at = |ip: IpAddr| ListenAddress::Ip((ip, listed.port).into());
@@ -216,5 +235,24 @@ fn default_address(listed: &Address) -> ListenAddress {
         Some(ip) => at(ip),
         None if listed.host.parse::<Ipv4Addr>().is_ok() => at(Ipv4Addr::UNSPECIFIED.into()),
         None => ListenAddress::all_interfaces(listed.port),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_for_all_interfaces_is_narrowed_to_loopback() {
+        for (given, own, bound) in [
+            (":9400", "127.0.0.1", "127.0.0.1:9400"),
+            ("[::]:9400", "127.0.0.2", "127.0.0.1:9400 127.0.0.2:9400"),
+            (":9400", "::1", "127.0.0.1:9400 [::1]:9400"),
+            ("0.0.0.0:9400", "127.0.0.1", "0.0.0.0:9400"),
+            ("m1:9400", "127.0.0.1", "m1:9400"),
+        ] {
+            let addresses = on_loopback(given.parse().unwrap(), own.parse().unwrap());
+            assert_eq!(addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "), bound);
+        }
     }
 }

@@ -149,7 +149,7 @@ impl fmt::Display for Problem {
             ),
             Self::LastServer(missing) => missing.fmt(f),
             Self::Unreachable { who, failure } => write!(f, "{who} can't reach {failure}"),
-            Self::WrongFolder { node, failure } => write!(f, "{node} would not start again with its present credentials: {failure}"),
+            Self::WrongFolder { node, failure } => write!(f, "{node} would not serve after a restart with its present credentials: {failure}"),
             Self::NoFitMember => f.write_str(
                 "no member can start the service: restart the hosts with the right program; if you have restored a wrong backup, \
                  stop all hosts, move their data directories aside, start them again, and `restore` the right one",

@@ -1,7 +1,7 @@
 //! What a host needs of a transport. Any message may be lost, but none may arrive twice or minutes late.
 
 use bytes::Bytes;
-use maelstrom::{Error, Result};
+use maelstrom::{Error, NodeId, Result};
 
 use crate::{
     host::Totals,
@@ -43,6 +43,9 @@ pub trait HostTransport {
     fn network(&self) -> Option<Network> {
         None
     }
+
+    /// Names the cluster's current voters. A transport with a list of addresses then refuses a new list that omits one.
+    fn set_voters(&self, _voters: Vec<NodeId>) {}
 
     async fn send_to_node(&self, message: ToNode<'_>) -> Result<()>;
 

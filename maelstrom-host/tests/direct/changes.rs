@@ -16,6 +16,7 @@ trials![
     a_host_that_has_missed_all_rounds_learns_of_the_drop,
     expiry_is_announced_until_a_renewal,
     members_are_added_moved_and_removed,
+    a_list_that_omits_a_voter_is_refused_until_that_voter_is_removed,
     a_damaged_folder_is_named_and_the_former_one_serves,
     a_second_host_with_one_folder_stops_and_does_no_harm,
 ];
@@ -156,6 +157,31 @@ async fn members_are_added_moved_and_removed() {
     let n3 = service.under_load(&n1, changes).await;
 
     assert_eq!(n3.add(0).await, n1.add(0).await);
+}
+
+async fn a_list_that_omits_a_voter_is_refused_until_that_voter_is_removed() {
+    let (service, [n1, n2, _n3]) = Service::replicated().await;
+
+    let changes = async {
+        for (listed, omitted) in [(1, "still vote (n2, n3)"), (2, "still vote (n3)")] {
+            service.shell.run(&format!("set-addresses shop {}", list(&service.ports[..listed]))).await;
+            service.copy("n1", "n1");
+
+            n1.until_logged(omitted).await;
+            service.until_status(1, omitted).await;
+        }
+
+        service.copy("n2", "n2");
+        n2.until_logged("still vote (n3)").await;
+
+        // The same files are right once n3 has left.
+        service.shell.run("-o operator remove-member n3").await;
+        for host in [&n1, &n2] {
+            host.until_logged("the new files in").await;
+        }
+        service.until_healthy().await;
+    };
+    service.under_load(&n1, changes).await;
 }
 
 async fn wrong_addresses_are_named_and_end_no_connection() {

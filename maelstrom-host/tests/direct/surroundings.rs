@@ -20,6 +20,7 @@ use crate::{
 trials![
     each_health_check_has_its_own_meaning,
     variables_stand_for_options_and_an_unread_log_stops_nothing,
+    a_member_on_loopback_serves_its_metrics_only_there,
     a_variable_without_an_address_only_gets_a_warning,
     no_text_of_a_client_passes_for_a_line_of_the_host,
     only_the_journal_gets_priorities,
@@ -50,6 +51,27 @@ async fn each_health_check_has_its_own_meaning() {
 
     let _hosts = ["n2", "n3"].map(|member| service.start(member, "replicated"));
     until_passing([true, true, true]).await;
+}
+
+async fn a_member_on_loopback_serves_its_metrics_only_there() {
+    for all_interfaces in ["", "[::]"] {
+        let service = Service::new(1).await;
+        let (metrics, log) = (free_port(), service.path("log"));
+
+        let mut command = service.shell.command(&format!("run shop/n1 --metrics {all_interfaces}:{metrics}"));
+        command.arg(env::current_exe().unwrap()).env(nodes::VARIABLE, "witness");
+        let _host = command.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap();
+
+        until("health", async || http(metrics, "GET /healthz", "").await.ok()).await;
+        let log = until("the start in the log", async || {
+            std::fs::read_to_string(&log).ok().filter(|log| log.contains("started n1"))
+        })
+        .await;
+
+        let bound: Vec<&str> =
+            log.lines().filter_map(|line| Some(line.split_once("metrics are at ")?.1)).collect();
+        assert_eq!(bound, [format!("http://127.0.0.1:{metrics}/metrics")]);
+    }
 }
 
 async fn variables_stand_for_options_and_an_unread_log_stops_nothing() {

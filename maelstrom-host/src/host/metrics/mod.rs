@@ -22,7 +22,6 @@ pub(super) use self::requests::RequestMetrics;
 use self::{disk::DiskMetrics, site::MetricsSite};
 use super::HostConfig;
 use crate::{
-    cli::listen_address::ListenAddress,
     http_server::{OwnNames, Server},
     rules::{STATUS_POLL_INTERVAL, Trust, report::Report},
 };
@@ -64,15 +63,18 @@ pub(super) struct Metrics {
 }
 
 impl Metrics {
-    pub(super) fn serve(address: &ListenAddress, service: &str, config: &HostConfig) -> Result<Self> {
+    pub(super) fn serve(service: &str, config: &HostConfig) -> Result<Self> {
         let metrics = Self::new(service, &config.id);
-        let names = OwnNames { address: address.clone(), listed: config.listed_name.clone() };
-        let site =
-            MetricsSite { registry: metrics.registry.clone(), verdicts: config.verdicts.clone(), names };
-        let server = Server::bind(address, MAX_CONNECTIONS)?;
 
-        info!("the metrics are at http://{}/metrics", server.address);
-        tokio::spawn(async move { server.serve(Arc::new(site)).await });
+        for address in &config.metrics {
+            let names = OwnNames { address: address.clone(), listed: config.listed_name.clone() };
+            let site =
+                MetricsSite { registry: metrics.registry.clone(), verdicts: config.verdicts.clone(), names };
+            let server = Server::bind(address, MAX_CONNECTIONS)?;
+
+            info!("the metrics are at http://{}/metrics", server.address);
+            tokio::spawn(async move { server.serve(Arc::new(site)).await });
+        }
         Ok(metrics)
     }
 

@@ -249,13 +249,14 @@ impl Site {
         self.calm("a member is replaced").await;
         self.service.kill("n3");
         self.service.start("n4", "n1,n2,n4");
-        self.service.set_addresses("n1,n2,n4");
+        self.service.set_addresses("n1,n2,n3,n4");
 
         self.service.operate(&["add-member", "n4"]).await.unwrap();
         assert_eq!(
             self.service.operate(&["remove-member", "n3"]).await.unwrap(),
             "The members are n1, n2, n4.\n"
         );
+        self.service.set_addresses("n1,n2,n4");
     }
 
     /// A restoration undoes all writes after its backup, so the load pauses for that backup. One history can then span both clusters.

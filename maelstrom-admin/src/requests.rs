@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom::NodeId;
+use maelstrom::{NodeId, driver_api::OwnedJson};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
 use crate::stored::LogId;
 
@@ -136,7 +135,7 @@ pub struct ReadBackup {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Records {
     /// A batch of storage records.
-    pub records: Box<RawValue>,
+    pub records: OwnedJson,
 }
 
 /// Asks the leader of a restored cluster to commit the next chunk.
@@ -154,7 +153,7 @@ pub struct BackupChunk {
     /// Chunks count from 0.
     pub number: u64,
     /// A batch of storage records.
-    pub records: Box<RawValue>,
+    pub records: OwnedJson,
     /// The service starts after the last chunk.
     pub is_last: bool,
 }

@@ -290,7 +290,7 @@ fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
             }
         }
 
-        fn read_foreign(json: &#nesting::RawValue) -> #nesting::Foreign<Self::Delta> {
+        fn read_foreign(json: #nesting::RawJson<'_>) -> #nesting::Foreign<Self::Delta> {
             #nesting::Foreign::in_field(json, |field, delta| match field {
                 #(#wire_names => ::core::option::Option::Some(#nesting::read_foreign::<#types>(delta).map(#delta::#variants)),)*
                 _ => ::core::option::Option::None,

@@ -63,6 +63,7 @@
 //! | recognise equal states | model checker | [`StateHash`], [`RuntimeHashes`], [`StepUses`], [`skip_backoffs`], [`may_know_clients`] |
 //! | run a model or a client as a node | workbench | [`Circumstance`], [`read_circumstance`], [`has_read_sender`], [`awaits_reply`], [`Patience`], [`RAW_VALUE`] |
 //! | read and replace stored data | workbench, host | [`stored`], [`stored_beside_fields`], [`restore`], [`stored_versions`], [`DurableTexts`], [`tables`] |
+//! | pass on users' JSON without parsing it | all | [`RawJson`], [`OwnedJson`] |
 //! | run a node within another | replication | [`wrapper`] |
 //! | serve clients, and supervise a program | host, `run` | [`http`], [`once`], [`activity_file`] |
 //! | intercept clocks and entropy | `maelstrom-deterministic` | [`Interception`], [`NodeThreads`], [`Surroundings`], [`configured_by`], [`run_intercepted`] |
@@ -74,7 +75,7 @@
 pub use crate::{
     base::{
         logging::{inherited::is_silenced, panic_sites::PanicSites},
-        wire::RAW_VALUE,
+        wire::{OwnedJson, RAW_VALUE, RawJson},
     },
     drivers::program::{SLOW_DISK_WORDS, activity_file, run_intercepted},
     engine::{
@@ -222,6 +223,7 @@ pub mod steps {
     use super::notice::{DataName, Notice, Ownership};
     use crate::node::{context::Context, definition::Node};
     pub use crate::{
+        base::wire::refuse_reserved_key,
         node::{context::in_next_step, part::UnstartedGossip},
         storage::erasure::unread_member,
     };

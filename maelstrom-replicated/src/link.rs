@@ -319,5 +319,5 @@ fn is_for_majority(kind: &str) -> bool {
 }
 
 fn slowdown_of(message: &RawPayload<'_>) -> u32 {
-    message.get("slowdown").and_then(|factor| factor.get().parse().ok()).unwrap_or(1)
+    message.text("slowdown").and_then(|factor| factor.parse().ok()).unwrap_or(1)
 }

@@ -248,5 +248,5 @@ pub(crate) struct Reply {
 
 /// Returns the text of a payload that was read from JSON, or of an error.
 pub(crate) fn payload(payload: &impl Serialize) -> Raw {
-    serde_json::value::to_raw_value(payload).expect("it is JSON")
+    Raw::of(payload).expect("it is JSON")
 }

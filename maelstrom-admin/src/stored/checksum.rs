@@ -3,7 +3,7 @@
 //! A network may encode a message anew, as Maelstrom does. So the checksum ignores white space, escapes, the order of fields and the
 //! notation of numbers. It reads the text itself, because the features of `serde_json` change what a visitor sees of a number.
 
-use serde_json::value::RawValue;
+use maelstrom::driver_api::RawJson;
 
 /// A list or an object that is being read.
 #[derive(Default)]
@@ -16,7 +16,7 @@ struct Level {
 }
 
 /// Continues a running checksum with a value.
-pub(super) fn checksum(before: Option<u32>, value: &RawValue) -> u32 {
+pub(super) fn checksum(before: Option<u32>, value: RawJson<'_>) -> u32 {
     let mut level = Level { chain: before.unwrap_or(0), ..Level::default() };
     let mut outer = Vec::new();
     let mut rest = value.get();

@@ -5,9 +5,11 @@ use std::{
     fmt,
 };
 
-use maelstrom::{Error, NodeId, Result, driver_api::wrapper::REPLICATED};
+use maelstrom::{
+    Error, NodeId, Result,
+    driver_api::{OwnedJson, wrapper::REPLICATED},
+};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
 use crate::BootstrapOptions;
 
@@ -29,7 +31,7 @@ pub type InstanceId = u64;
 /// A term, and a member that stands in it. A later election has a greater one.
 pub type LeaderId = (u64, MemberId);
 
-pub type Raw = Box<RawValue>;
+pub type Raw = OwnedJson;
 
 /// What all members know of their cluster's bootstrap. It never changes.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeMap, error::Error, fmt, io};
 
-use serde_json::value::RawValue;
+use crate::value::RawText;
 
 /// The name of the version in every format.
 pub const KEY: &str = "format-version";
@@ -33,8 +33,8 @@ impl Version {
     /// # Errors
     /// As for [`check`](Self::check).
     pub fn check_json(self, text: &str) -> Result<(), VersionError> {
-        let members: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(text).unwrap_or_default();
-        members.get(KEY).map_or(Ok(()), |version| self.check(version.get()))
+        let members: BTreeMap<Cow<'_, str>, RawText<&str>> = serde_json::from_str(text).unwrap_or_default();
+        members.get(KEY).map_or(Ok(()), |version| self.check(version.0))
     }
 
     /// Checks a version as it is written.

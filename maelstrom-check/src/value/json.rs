@@ -6,9 +6,9 @@ use serde::{
     Deserialize, Deserializer,
     de::{Error as _, MapAccess, SeqAccess, Visitor},
 };
-use serde_json::{Error, value::RawValue};
+use serde_json::Error;
 
-use super::Value;
+use super::{RawText, Value};
 use crate::text;
 
 /// How deeply lists and objects can be nested, as in `serde_json`. This bounds the stack.
@@ -47,7 +47,7 @@ enum Repeated {
 /// Only for `serde_json`, as other formats have no raw text.
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Box::<RawValue>::deserialize(deserializer)?.get().parse().map_err(D::Error::custom)
+        RawText::<String>::deserialize(deserializer)?.0.parse().map_err(D::Error::custom)
     }
 }
 
@@ -122,7 +122,7 @@ impl<'de> Visitor<'de> for SimpleVisitor {
 struct MembersVisitor;
 
 impl<'de> Visitor<'de> for MembersVisitor {
-    type Value = Vec<(String, &'de RawValue)>;
+    type Value = Vec<(String, RawText<&'de str>)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
@@ -135,8 +135,7 @@ impl<'de> Visitor<'de> for MembersVisitor {
 
 /// Parses any JSON text, layer by layer down to the text of each number, which alone has all digits. Each text is scanned
 /// once for every layer above it.
-fn read(raw: &RawValue, depth: usize, repeated: Repeated) -> Result<Value, Error> {
-    let text = raw.get();
+fn read(RawText(text): RawText<&str>, depth: usize, repeated: Repeated) -> Result<Value, Error> {
     let below = || depth.checked_sub(1).ok_or_else(|| Error::custom("nested deeper than 128 levels"));
     Ok(match text.as_bytes()[0] {
         b'n' => Value::Null,
@@ -145,9 +144,9 @@ fn read(raw: &RawValue, depth: usize, repeated: Repeated) -> Result<Value, Error
         b'"' => Value::String(serde_json::from_str(text).map_err(without_position)?),
         b'[' => {
             let below = below()?;
-            let elements: Vec<&RawValue> = serde_json::from_str(text)?;
+            let elements: Vec<RawText<&str>> = serde_json::from_str(text)?;
             let mut list: Vec<_> =
-                elements.iter().map(|it| read(it, below, repeated)).collect::<Result<_, _>>()?;
+                elements.into_iter().map(|it| read(it, below, repeated)).collect::<Result<_, _>>()?;
             // Long reads take most of the memory of a history.
             list.shrink_to_fit();
             Value::List(list)

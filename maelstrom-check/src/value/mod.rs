@@ -3,6 +3,7 @@
 mod integer;
 mod json;
 mod order;
+mod raw_text;
 
 use std::{collections::BTreeMap, fmt};
 
@@ -12,6 +13,7 @@ pub use integer::Integer;
 #[cfg(feature = "edn")]
 pub(crate) use json::MAX_DEPTH;
 pub(crate) use json::SimpleValue;
+pub(crate) use raw_text::RawText;
 
 /// A JSON value with exact numbers.
 ///

@@ -9,11 +9,13 @@ use std::{
 use futures_util::{FutureExt, StreamExt, stream::FuturesUnordered};
 use maelstrom::{
     Context, Error, ErrorCode, Result,
-    driver_api::once::{KEYED, Key, RETRY_TIME, Session, Sessions},
+    driver_api::{
+        OwnedJson, RawJson,
+        once::{KEYED, Key, RETRY_TIME, Session, Sessions},
+    },
     testing::Participant,
 };
 use serde::Serialize;
-use serde_json::value::RawValue;
 use tokio::select;
 
 use super::{
@@ -27,11 +29,11 @@ pub(super) const CALL_TIME: Duration = Duration::from_secs(120);
 /// rest is for the way to the node.
 const GIVEN_KEY_TIME: Duration = Duration::from_secs(30);
 
-pub(super) type Reply = BTreeMap<String, Box<RawValue>>;
+pub(super) type Reply = BTreeMap<String, OwnedJson>;
 
 pub(super) struct KeyedCall<'c> {
     pub(super) ctx: &'c Context<Participant>,
-    pub(super) request: &'c RawValue,
+    pub(super) request: RawJson<'c>,
     pub(super) is_replicated: bool,
     pub(super) is_outage_long: &'c AtomicBool,
 }
@@ -41,7 +43,7 @@ struct Keyed<'k> {
     #[serde(rename = "type")]
     kind: &'static str,
     key: Key<'k>,
-    request: &'k RawValue,
+    request: RawJson<'k>,
     /// Makes the node refuse unknown fields, also if its program is not the one that the gateway knows.
     http: bool,
 }

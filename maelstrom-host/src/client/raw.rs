@@ -16,6 +16,7 @@ use futures_util::{
 use maelstrom::{
     Error, ErrorCode, RawPayload, Result,
     driver_api::{
+        OwnedJson,
         http::{Answer, check_key_of},
         wrapper::{FROM_HANDLER, OPENAPI},
     },
@@ -24,7 +25,7 @@ use serde::{
     Serialize, Serializer,
     ser::{self, SerializeMap},
 };
-use serde_json::{json, value::to_raw_value};
+use serde_json::json;
 use tokio::{
     select,
     sync::{mpsc, oneshot},
@@ -168,12 +169,16 @@ impl RawRequest {
         }
 
         let (ctx, sessions) = (Rc::clone(scope.ctx), Rc::clone(scope.sessions));
-        let request = to_raw_value(&payload)?;
+        let request = OwnedJson::of(&payload)?;
         let is_replicated = service.is_replicated;
 
         Ok(Box::pin(async move {
-            let call =
-                KeyedCall { ctx: &ctx, request: &request, is_replicated, is_outage_long: &is_outage_long };
+            let call = KeyedCall {
+                ctx: &ctx,
+                request: request.as_raw(),
+                is_replicated,
+                is_outage_long: &is_outage_long,
+            };
 
             answer_of(match self.key {
                 Some(key) => call.with_given_key(&key).await,
@@ -188,8 +193,8 @@ impl Serialize for Unmarked<'_, '_> {
         let mut map = serializer.serialize_map(None)?;
 
         map.serialize_entry("type", self.0.kind())?;
-        for (name, value) in self.0.iter().filter(|(name, _)| *name != FROM_HANDLER) {
-            map.serialize_entry(name, value)?;
+        for (name, value) in self.0.raw_fields().filter(|(name, _)| *name != FROM_HANDLER) {
+            map.serialize_entry(name, &value)?;
         }
         map.end()
     }
@@ -201,8 +206,8 @@ impl Serialize for Verbatim<'_, '_> {
         let mut map = serializer.serialize_map(None)?;
 
         map.serialize_entry("type", self.0.kind())?;
-        for (name, value) in self.0.iter() {
-            map.serialize_entry(name, value)?;
+        for (name, value) in self.0.raw_fields() {
+            map.serialize_entry(name, &value)?;
         }
         map.serialize_entry(VERBATIM, &json)?;
         map.end()
@@ -239,7 +244,9 @@ fn begin_openapi(Scope { ctx, .. }: &Scope<'_>) -> LocalBoxFuture<'static, Answe
 
 fn answer_of(outcome: Result<Reply>) -> Answer {
     match outcome {
-        Ok(reply) => Answer::reply(&reply.iter().map(|(name, value)| (name.clone(), &**value)).collect()),
+        Ok(reply) => {
+            Answer::reply(&reply.iter().map(|(name, value)| (name.clone(), value.as_raw())).collect())
+        }
         // An error that does not hold for all attempts is replaced, and then the field is gone.
         Err(error) => {
             match error.fields().get(VERBATIM).and_then(|json| serde_json::from_str(json.as_str()?).ok()) {

@@ -4,13 +4,10 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use maelstrom::{
     Error, Result,
-    driver_api::{once::KEYED, wrapper::METRICS},
+    driver_api::{OwnedJson, RawJson, once::KEYED, wrapper::METRICS},
 };
 use serde::{Deserialize, Deserializer};
-use serde_json::{
-    json,
-    value::{RawValue, to_raw_value},
-};
+use serde_json::json;
 
 use super::process::TAIL_BYTES;
 use crate::transport::names::is_inbox;
@@ -26,7 +23,7 @@ pub(super) const OPERATOR: &str = "operator ";
 pub(super) const READER: &str = "reader ";
 
 /// A JSON object whose values are not parsed.
-type Fields<'j> = BTreeMap<Cow<'j, str>, &'j RawValue>;
+type Fields<'j> = BTreeMap<Cow<'j, str>, RawJson<'j>>;
 
 /// A message of the node.
 #[derive(Deserialize)]
@@ -34,7 +31,7 @@ pub(super) struct Line<'l> {
     #[serde(borrow)]
     pub(super) dest: Cow<'l, str>,
     #[serde(borrow)]
-    body: Option<&'l RawValue>,
+    body: Option<RawJson<'l>>,
 }
 
 /// A body, of which only the type is read.
@@ -75,7 +72,7 @@ impl<'l> Line<'l> {
     }
 
     pub(super) fn body(&self) -> Result<&'l str> {
-        self.body.map(RawValue::get).ok_or_else(|| Error::malformed_request("it has no `body`"))
+        self.body.map(RawJson::get).ok_or_else(|| Error::malformed_request("it has no `body`"))
     }
 }
 
@@ -97,14 +94,14 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
     struct Keyed<'k> {
         #[serde(rename = "type")]
         _kind: &'k str,
-        key: &'k RawValue,
-        request: &'k RawValue,
+        key: RawJson<'k>,
+        request: RawJson<'k>,
         #[serde(borrow, default, deserialize_with = "present")]
-        http: Option<&'k RawValue>,
+        http: Option<RawJson<'k>>,
     }
 
     /// Keeps a `null`.
-    fn present<'k, D: Deserializer<'k>>(value: D) -> Result<Option<&'k RawValue>, D::Error> {
+    fn present<'k, D: Deserializer<'k>>(value: D) -> Result<Option<RawJson<'k>>, D::Error> {
         Deserialize::deserialize(value).map(Some)
     }
 
@@ -126,7 +123,7 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
             r#","request":"#,
             request.get(),
             http.map_or("", |_| r#","http":"#),
-            http.map_or("", RawValue::get),
+            http.map_or("", RawJson::get),
             "}}",
         ]
         .concat(),
@@ -161,9 +158,9 @@ pub(super) fn possible_receivers(line: &[u8]) -> impl Iterator<Item = String> {
 
 fn any_request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {
     let mut body = read_fields(payload)?;
-    let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
-    body.insert("type".into(), &kind);
-    body.insert("msg_id".into(), &msg_id);
+    let (kind, msg_id) = (OwnedJson::of(kind)?, OwnedJson::of(&1)?);
+    body.insert("type".into(), kind.as_raw());
+    body.insert("msg_id".into(), msg_id.as_raw());
 
     let mut line = format!(r#"{{"src":{},"dest":{},"body":"#, json!(sender), json!(id)).into_bytes();
     serde_json::to_writer(&mut line, &body)?;
@@ -182,12 +179,12 @@ fn any_request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Resul
 /// The key has no field or header, because a receiver that ignored it there would run each attempt.
 pub(super) fn wrap_if_keyed<'r>(kind: &'r str, payload: &'r [u8]) -> Result<(&'r str, Cow<'r, [u8]>)> {
     let is_array = payload.trim_ascii_start().starts_with(b"[");
-    let pair = is_array.then(|| serde_json::from_slice::<[&RawValue; 2]>(payload));
+    let pair = is_array.then(|| serde_json::from_slice::<[RawJson<'_>; 2]>(payload));
     let Some(Ok([key, fields])) = pair else { return Ok((kind, payload.into())) };
 
-    let kind = to_raw_value(kind)?;
+    let kind = OwnedJson::of(kind)?;
     let mut request = read_fields(fields.get().as_bytes())?;
-    request.insert("type".into(), &kind);
+    request.insert("type".into(), kind.as_raw());
 
     let keyed = format!(r#"{{"key":{key},"request":{}}}"#, serde_json::to_string(&request)?);
     Ok((KEYED, keyed.into_bytes().into()))

@@ -8,9 +8,8 @@ mod restoring;
 
 use std::time::Duration;
 
-use maelstrom::{Error, ErrorCode, NodeId, Result};
+use maelstrom::{Error, ErrorCode, NodeId, Result, driver_api::RawJson};
 use maelstrom_admin::{BeginBackup, BeginLocalBackup, BegunBackup, ReadBackup};
-use serde_json::value::RawValue;
 use tokio::time::sleep;
 
 #[cfg(feature = "cli")]
@@ -143,7 +142,7 @@ impl<T: OperatorTransport> Operator<T> {
                 }
                 chunk => chunk?,
             };
-            let records: Vec<&RawValue> = serde_json::from_str(chunk.records.get())?;
+            let records: Vec<RawJson<'_>> = serde_json::from_str(chunk.records.get())?;
 
             records.into_iter().try_for_each(|record| file.add(record.get()))?;
         }

@@ -12,6 +12,7 @@ macro_rules! trials {
     };
 }
 
+mod awkward_keys;
 mod changes;
 mod compose;
 mod copies;
@@ -47,6 +48,7 @@ fn main() -> maelstrom::Result<()> {
     arguments.test_threads.get_or_insert(4);
 
     let trials = [
+        awkward_keys::trials(),
         changes::trials(),
         compose::trials(),
         copies::trials(),

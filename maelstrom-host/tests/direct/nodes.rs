@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    awkward_keys::Library,
     copies::tills::{Broken, Cents, Euros},
     tables::{Archive, Hotel},
 };
@@ -98,6 +99,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "values" => maelstrom::run::<Values>(),
         "replicated-archive" => maelstrom::run::<Replicated<Archive>>(),
         "replicated-hotel" => maelstrom::run::<Replicated<Hotel>>(),
+        "library" => maelstrom::run::<Library>(),
+        "replicated-library" => maelstrom::run::<Replicated<Library>>(),
         "euros" => maelstrom::run::<Euros>(),
         "cents" => maelstrom::run::<Cents>(),
         "replicated-euros" => maelstrom::run::<Replicated<Euros>>(),

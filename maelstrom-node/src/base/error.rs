@@ -2,6 +2,7 @@
 
 use std::{
     cmp::Ordering,
+    collections::BTreeMap,
     convert::Infallible,
     error::Error as StdError,
     fmt,
@@ -13,7 +14,10 @@ use futures_channel::oneshot::Canceled;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
 use serde_json::{Map, Value};
 
-use crate::base::{error_origin::Origin, wire::Lossless};
+use crate::base::{
+    error_origin::Origin,
+    wire::{FieldText, Lossless},
+};
 
 /// The result of handlers and of [`run`](crate::run), with an [`Error`] by default.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -505,7 +509,10 @@ impl Serialize for Error {
 /// Reads the payload of an error reply. The default code is 13, the default text is empty.
 impl<'de> Deserialize<'de> for Error {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let mut fields = Map::deserialize(deserializer)?;
+        let texts = BTreeMap::<String, FieldText>::deserialize(deserializer)?;
+        let fields = texts.into_iter().map(|(name, json)| Ok((name, json.0.as_raw().to_value()?)));
+        let mut fields = fields.collect::<serde_json::Result<Map<_, _>>>().map_err(de::Error::custom)?;
+
         if fields.remove("type").as_ref().and_then(Value::as_str) != Some("error") {
             return Err(de::Error::custom("not an error reply: its type is not `error`"));
         }

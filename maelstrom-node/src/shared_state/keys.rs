@@ -17,8 +17,6 @@ use std::{
     time::Duration,
 };
 
-use serde_json::value::RawValue;
-
 use super::{
     Runtime,
     backlog::Backlog,
@@ -29,7 +27,7 @@ use super::{
 use crate::{
     base::{
         error::{Error, ErrorCode, Result},
-        wire::{NodeId, RawPayload, to_json},
+        wire::{NodeId, OwnedJson, RawJson, RawPayload, to_json},
     },
     delivery::idempotency::{
         Digest, Entry, Found, KEYED, Key, KeyedRequest, Ledger, MAX_RETRIES_PER_KEY, Outcome, Place, Request,
@@ -64,7 +62,7 @@ pub(crate) struct Keys {
 struct Refusal {
     key: Rc<str>,
     request: Request,
-    reply: Box<RawValue>,
+    reply: OwnedJson,
     first_record: u64,
 }
 
@@ -111,7 +109,7 @@ pub(crate) enum Admission {
 
 /// The payload of a handler's reply, without the ids of any attempt.
 struct Answer {
-    json: Box<RawValue>,
+    json: OwnedJson,
     is_unavailable: bool,
     /// Whether it is the error for an unknown type or for wrong fields.
     is_not_understood: bool,
@@ -253,7 +251,7 @@ impl Runtime {
 
         match outcome {
             Outcome::Replied(reply) => {
-                self.answer(&attempt, &reply);
+                self.answer(&attempt, reply.as_raw());
                 Ok(Admission::Retry)
             }
             Outcome::Begun => Err(Error::crash(
@@ -297,7 +295,7 @@ impl Runtime {
 
     pub(crate) fn store_refusal(&self) {
         if let Some(Refusal { key, request, reply, .. }) = self.keys.refusal.take() {
-            self.keys.ledger.put_reply(self.storage(), &key, request, &reply);
+            self.keys.ledger.put_reply(self.storage(), &key, request, reply.as_raw());
         }
     }
 
@@ -314,8 +312,8 @@ impl Runtime {
         }
     }
 
-    fn answer(&self, attempt: &Attempt, reply: &RawValue) {
-        self.reply(&self.identity().id, &attempt.sender, attempt.msg_id, reply);
+    fn answer(&self, attempt: &Attempt, reply: RawJson<'_>) {
+        self.reply(&self.identity().id, &attempt.sender, attempt.msg_id, &reply);
     }
 }
 
@@ -370,7 +368,7 @@ impl Claim {
         runtime.mix(KEYED);
 
         if let Some(collector) = runtime.collector() {
-            collector.note_reply(key, &answer.json);
+            collector.note_reply(key, answer.json.as_raw());
         }
 
         // After an upgrade, the same request may find its handler. Its key stays only among the recent ones, for as long as a copy could be
@@ -390,16 +388,16 @@ impl Claim {
             }
 
             runtime.keys.ledger.advance(runtime.storage(), runtime.time_of_keys());
-            runtime.keys.ledger.put_reply(runtime.storage(), key, request, &answer.json);
+            runtime.keys.ledger.put_reply(runtime.storage(), key, request, answer.json.as_raw());
         } else if !runtime.transactions.are_enabled.get() {
             // Only a transaction knows already that its handler has had no effect.
             let refusal = Refusal { key: Rc::clone(key), request, reply: answer.json.clone(), first_record };
             runtime.keys.refusal.replace(Some(refusal));
         }
 
-        runtime.answer(first, &answer.json);
+        runtime.answer(first, answer.json.as_raw());
         for retry in &retries {
-            runtime.answer(retry, &answer.json);
+            runtime.answer(retry, answer.json.as_raw());
         }
     }
 }
@@ -422,7 +420,7 @@ impl HeldReply {
     }
 
     pub(super) fn stored_bytes(&self) -> usize {
-        self.claim.runtime.keys.ledger.record_bytes(&self.claim.key, &self.answer.json)
+        self.claim.runtime.keys.ledger.record_bytes(&self.claim.key, self.answer.json.as_raw())
     }
 }
 

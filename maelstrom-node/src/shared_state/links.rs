@@ -16,8 +16,6 @@ use std::{
     time::Duration,
 };
 
-use serde_json::value::RawValue;
-
 use super::{
     Runtime,
     dropped::Dropped,
@@ -27,7 +25,7 @@ use crate::{
     base::{
         error::{Error, ErrorCode, Result},
         limits::shortened,
-        wire::{Body, NodeId, RawMessage},
+        wire::{Body, NodeId, OwnedJson, RawJson, RawMessage},
     },
     delivery::reliable::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor, Inbox, Outbox, RoundTrips},
 };
@@ -113,7 +111,7 @@ impl Runtime {
 
         let mut text = payload.to_vec();
         complete_body(&mut text, prefix, Ids { msg_id: None, in_reply_to: None })?;
-        let body: Box<RawValue> = serde_json::from_slice(&text)?;
+        let body: OwnedJson = serde_json::from_slice(&text)?;
 
         // A node takes no batch from a client, such as the `Participant` of a test.
         if self.identity().is_client(&self.identity().id) {
@@ -121,7 +119,7 @@ impl Runtime {
             return Ok(());
         }
 
-        let queued = self.links.outbox.borrow_mut().push(self.storage(), to, body);
+        let queued = self.links.outbox.borrow_mut().push(self.storage(), to, &body);
         queued.inspect_err(|_| self.note_error_for_handler())
     }
 
@@ -225,7 +223,7 @@ impl Runtime {
         }
 
         let mut acknowledgement = admission.acknowledgement;
-        let taken = admission.messages.iter().take_while(|body| self.offer(message, body, handle)).count();
+        let taken = admission.messages.iter().take_while(|body| self.offer(message, **body, handle)).count();
 
         if taken < admission.messages.len() {
             let rest = admission.messages.len() - taken;
@@ -247,7 +245,7 @@ impl Runtime {
     fn offer(
         &self,
         batch: &RawMessage<'_>,
-        body: &RawValue,
+        body: RawJson<'_>,
         handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
     ) -> bool {
         match unpack(batch, body) {
@@ -301,7 +299,7 @@ impl Runtime {
 }
 
 /// Returns a message of a batch as if it had come alone, without ids.
-fn unpack<'m>(batch: &RawMessage<'_>, body: &'m RawValue) -> Result<RawMessage<'m>> {
+fn unpack<'m>(batch: &RawMessage<'_>, body: RawJson<'m>) -> Result<RawMessage<'m>> {
     let payload = serde_json::from_str(body.get());
     let payload = payload.map_err(|error| Error::malformed_request(shortened(&error.to_string())))?;
 

@@ -6,6 +6,7 @@ mod advice;
 mod async_bounds;
 mod async_handlers;
 mod awaited_replies;
+mod awkward_keys;
 mod by_hand;
 mod cluster_startup;
 mod deferred_replies;

@@ -249,7 +249,7 @@ fn values_that_would_be_read_as_others_are_refused() {
 
     assert_eq!(is_stored(&wrapper), is_readable);
     assert!(is_stored(&wrapper.to_string()));
-    assert!(!is_stored(&BTreeMap::from([("$serde_json::private::RawValue", 2)])));
+    assert!(!is_stored(&Value::from_iter([("$serde_json::private::RawValue", 2)])));
     assert!(!is_stored(&[f64::NAN]));
     assert!(!is_stored(&f32::INFINITY));
     assert!(!is_stored(&Some(None::<u8>)));

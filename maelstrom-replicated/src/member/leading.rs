@@ -225,7 +225,7 @@ impl Member {
             match msg_id {
                 _ if dest == NAME => {
                     self.with_instance(|instance| {
-                        instance.receive(&dest, Body { msg_id, in_reply_to, payload: &payload });
+                        instance.receive(&dest, Body { msg_id, in_reply_to, payload: payload.as_raw() });
                     });
                 }
                 Some(msg_id) => {
@@ -276,7 +276,7 @@ impl Member {
         let reply = reply.unwrap_or_else(|error| payload(&error));
 
         if let Some(instance) = self.instance.borrow_mut().as_mut().filter(|instance| is_awaited(instance)) {
-            instance.receive(to, Body { msg_id: None, in_reply_to: Some(msg_id), payload: &reply });
+            instance.receive(to, Body { msg_id: None, in_reply_to: Some(msg_id), payload: reply.as_raw() });
         }
     }
 

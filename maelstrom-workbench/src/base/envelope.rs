@@ -7,6 +7,7 @@
 
 use std::borrow::Cow;
 
+use maelstrom::driver_api::RawJson;
 use serde::Deserialize;
 
 /// A view of a message. The types say how much of it is decoded, and which parts may be missing.
@@ -59,6 +60,14 @@ impl<'l> Envelope<&'l str, &'l str> {
         let body = rest.strip_prefix(r#","body":"#)?.strip_suffix('}')?;
 
         Some(Self { src, dest, body })
+    }
+}
+
+/// Parses a JSON object, such as a body. Unlike `serde_json::from_str`, it treats every key as an ordinary one.
+pub(crate) fn parse_object(json: &str) -> Option<serde_json::Map<String, serde_json::Value>> {
+    match RawJson::parse(json).and_then(RawJson::to_value) {
+        Ok(serde_json::Value::Object(fields)) => Some(fields),
+        _ => None,
     }
 }
 

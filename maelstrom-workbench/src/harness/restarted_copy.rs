@@ -15,7 +15,7 @@ use std::{
 use maelstrom::{
     NodeId, RawMessage,
     driver_api::{
-        AnyEngine,
+        AnyEngine, RawJson,
         once::KEYED,
         restart::{Address, RestartPoint, is_same_data, shown},
     },
@@ -261,7 +261,7 @@ fn of_client(input: &NodeInput) -> Option<(&str, RawMessage<'_>)> {
 
 /// Returns the body of a message without its ids and its idempotency key. Of an error, only the code counts.
 fn payload(line: &str) -> Value {
-    let mut body = serde_json::from_str::<Value>(line).unwrap_or_default()["body"].take();
+    let mut body = RawJson::parse(line).and_then(RawJson::to_value).unwrap_or_default()["body"].take();
     if let Some(fields) = body.as_object_mut() {
         fields.retain(|name, _| name != "msg_id" && name != "in_reply_to");
     }

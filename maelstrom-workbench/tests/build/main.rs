@@ -25,6 +25,7 @@ fn copy_reliable() {
 
     // The runtime would take messages and storage with the original names for its own.
     copy.source = copy.source.replace("$reliable", "$copy");
+    copy.source = copy.source.replace("crate::base::wire", "maelstrom::driver_api");
 
     for mistake in reliable::MISTAKES {
         copy.plant(mistake.name, mistake.right, mistake.wrong);

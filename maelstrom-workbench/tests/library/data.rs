@@ -9,6 +9,7 @@ use maelstrom_workbench::{
     run_report::{ReportData, RunInfo},
 };
 use serde::{Deserialize, Serialize};
+use test_support::awkward::{Document, documents};
 
 type Cell = (u8, u8);
 
@@ -78,6 +79,33 @@ fn game() -> Simulation<Game> {
 #[test]
 fn the_map_of_a_part_survives_a_kill_at_any_step() {
     game().every_order(Bounds::default().kills(1)).assert_valid();
+}
+
+#[derive(Debug, Default)]
+struct Shelf;
+
+#[maelstrom::node]
+impl Shelf {
+    #[rpc(reply(document))]
+    fn keep(&self, ctx: &Context<Self>, document: Document) -> Result<Option<Document>> {
+        ctx.storage().put("document", &document)?;
+        ctx.storage().get("document")
+    }
+}
+
+#[test]
+fn no_key_is_special_in_a_simulation_or_a_model_check() {
+    let test = |count| {
+        Simulation::<Shelf>::without_model().nodes(1).scenario(async move |cluster| {
+            for document in documents(0, 4).into_iter().take(count) {
+                assert_eq!(cluster.client("n0").keep(document.clone()).await?, Some(document));
+            }
+            Ok(())
+        })
+    };
+
+    test(usize::MAX).run().assert_valid();
+    test(2).every_order(Bounds::default()).assert_valid();
 }
 
 #[test]

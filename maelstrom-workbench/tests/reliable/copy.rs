@@ -11,9 +11,10 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-use maelstrom::{Context, Node, NodeId, RawMessage, RawPayload, Result, Timer, rand::Rng};
+use maelstrom::{
+    Context, Node, NodeId, RawMessage, RawPayload, Result, Timer, driver_api::OwnedJson, rand::Rng,
+};
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::value::to_raw_value;
 
 use self::protocol::{
     inbox::Inbox,
@@ -68,9 +69,9 @@ impl Links {
 impl<N: Node> CopiedLinks<N> {
     pub(crate) fn send(&mut self, ctx: &Context<N>, payload: &impl Serialize) -> Result<()> {
         let others: Vec<NodeId> = ctx.others().cloned().collect();
-        let body = to_raw_value(payload)?;
+        let body = OwnedJson::of(payload)?;
 
-        self.step(ctx, |links| links.outbox.push(ctx.storage(), &others, body))
+        self.step(ctx, |links| links.outbox.push(ctx.storage(), &others, &body))
     }
 
     pub(crate) fn cancel(&mut self, ctx: &Context<N>, receiver: &NodeId) -> usize {

@@ -115,7 +115,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a sender does not store its queue",
-        right: "storage.part(&self.messages_part()).append_verbatim(&*message)?",
+        right: "storage.part(&self.messages_part()).append_verbatim(&message)?",
         wrong: "0",
         breaks: Rule::Progress,
         finder: Finder::ModelCheck { posts: 1, faults: &[Fault::Kill] },

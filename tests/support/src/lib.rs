@@ -3,6 +3,7 @@
 #![forbid(unsafe_code)]
 #![allow(missing_debug_implementations, missing_docs, clippy::unwrap_used)]
 
+pub mod awkward;
 #[cfg(feature = "workbench")]
 pub mod fixtures;
 #[cfg(feature = "workbench")]

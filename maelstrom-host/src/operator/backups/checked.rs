@@ -8,9 +8,11 @@ use std::{
     path::Path,
 };
 
-use maelstrom::{Result, driver_api::wrapper::version_set_by};
+use maelstrom::{
+    Result,
+    driver_api::{RawJson, wrapper::version_set_by},
+};
 use maelstrom_admin::BackupChunk;
-use serde_json::value::RawValue;
 use tempfile::SpooledTempFile;
 
 use super::{
@@ -62,7 +64,7 @@ impl CheckedBackup {
         let number = self.next_number;
         self.next_number += 1;
 
-        let records = RawValue::from_string(format!("[{}]", line.trim_end()))?;
+        let records = RawJson::parse(&format!("[{}]", line.trim_end()))?.into();
         Ok(BackupChunk { backup: self.name(), number, records, is_last: !line.ends_with('\n') })
     }
 

@@ -12,10 +12,12 @@ use std::{
 
 use maelstrom::{
     Error, Result,
-    driver_api::tables::{StoredField, is_of_catalog, stored_fields},
+    driver_api::{
+        RawJson,
+        tables::{StoredField, is_of_catalog, stored_fields},
+    },
     storage::{Batch, Record, Snapshot},
 };
-use serde_json::value::RawValue;
 
 use super::{
     manifest::{ExportedFile, MANIFEST_PART, Manifest, RUNTIME_FILE, split},
@@ -235,5 +237,5 @@ fn create(directory: &Path, name: &str) -> io::Result<Option<File>> {
 
 /// Whether a row can have this text as its key, and give it back. `ctx.storage().put` can write to any place.
 fn is_json(text: &str) -> bool {
-    !text.contains('\n') && serde_json::from_str::<&RawValue>(text).is_ok_and(|json| json.get() == text)
+    !text.contains('\n') && RawJson::parse(text).is_ok_and(|json| json.get() == text)
 }

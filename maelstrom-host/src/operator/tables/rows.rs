@@ -4,8 +4,8 @@
 
 use std::borrow::Cow;
 
+use maelstrom::driver_api::RawJson;
 use serde::Deserialize;
-use serde_json::value::RawValue;
 
 use super::names::Shape;
 use crate::text::{self, Malformed};
@@ -13,8 +13,8 @@ use crate::text::{self, Malformed};
 pub(super) struct Row<'t> {
     pub(super) line: usize,
     /// `None` for a plain value.
-    pub(super) key: Option<&'t RawValue>,
-    pub(super) value: &'t RawValue,
+    pub(super) key: Option<RawJson<'t>>,
+    pub(super) value: RawJson<'t>,
 }
 
 #[derive(Debug, PartialEq)]
@@ -28,9 +28,9 @@ pub(super) struct BadLine {
 #[serde(deny_unknown_fields, expecting = "an object with `key` and `value`")]
 struct Entry<'t> {
     #[serde(borrow)]
-    key: &'t RawValue,
+    key: RawJson<'t>,
     #[serde(borrow)]
-    value: &'t RawValue,
+    value: RawJson<'t>,
 }
 
 /// Finds the lines of positions that only move forward.
@@ -59,7 +59,7 @@ pub(super) fn parse(text: &str, shape: Shape) -> Result<Vec<Row<'_>>, BadLine> {
 }
 
 fn parse_value<'t>(lines: &mut Lines<'t>) -> Result<Vec<Row<'t>>, BadLine> {
-    let mut values = serde_json::Deserializer::from_str(lines.text).into_iter::<&RawValue>();
+    let mut values = serde_json::Deserializer::from_str(lines.text).into_iter::<RawJson<'_>>();
     let value = values.next().expect("the text is not blank").map_err(|error| bad_line(&error))?;
 
     if let Some(second) = values.next().transpose().map_err(|error| bad_line(&error))? {
@@ -88,7 +88,7 @@ fn parse_entries<'t>(lines: &mut Lines<'t>) -> Result<Vec<Row<'t>>, BadLine> {
 }
 
 /// Removes the white space between the tokens.
-pub(super) fn compact(json: &RawValue) -> Cow<'_, RawValue> {
+pub(super) fn compact(json: RawJson<'_>) -> Cow<'_, str> {
     let (mut is_in_string, mut is_escaped) = (false, false);
     let mut is_kept = |byte: u8| {
         is_in_string ^= byte == b'"' && !is_escaped;
@@ -97,12 +97,12 @@ pub(super) fn compact(json: &RawValue) -> Cow<'_, RawValue> {
     };
 
     let text = json.get();
-    let Some(first_blank) = text.bytes().position(|byte| !is_kept(byte)) else { return Cow::Borrowed(json) };
+    let Some(first_blank) = text.bytes().position(|byte| !is_kept(byte)) else { return Cow::Borrowed(text) };
 
     let (start, rest) = text.as_bytes().split_at(first_blank);
     let bytes: Vec<u8> =
         start.iter().copied().chain(rest.iter().copied().filter(|byte| is_kept(*byte))).collect();
-    Cow::Owned(serde_json::from_slice(&bytes).expect("it is the same JSON"))
+    Cow::Owned(String::from_utf8(bytes).expect("only ASCII characters were removed"))
 }
 
 /// Removes the position that `serde_json` appends to an error. It counts within one key or value, and would contradict the file's line.

@@ -10,9 +10,9 @@ use std::{
 
 use maelstrom::{
     Error, Result,
+    driver_api::RawJson,
     storage::{Batch, Json, Record},
 };
-use serde_json::value::RawValue;
 
 use super::{
     manifest::with_row,
@@ -61,7 +61,7 @@ impl Table {
         let text = rows::decode(&bytes).map_err(refuse)?;
         let rows = rows::parse(&text, shape).map_err(refuse)?;
 
-        let add = |crc32, row: &Row<'_>| with_row(crc32, row.key.map_or("", RawValue::get), row.value.get());
+        let add = |crc32, row: &Row<'_>| with_row(crc32, row.key.map_or("", RawJson::get), row.value.get());
         let state = match exported_crc32 {
             Some(crc32) if crc32 == rows.iter().fold(0, add) => State::Unchanged,
             Some(_) => State::Changed,
@@ -69,12 +69,19 @@ impl Table {
         };
 
         let prefix = field.prefix();
-        let stored = |json| if state == State::Unchanged { Cow::Borrowed(json) } else { rows::compact(json) };
+        let stored = |json| {
+            if state == State::Unchanged { Cow::Borrowed(RawJson::get(json)) } else { rows::compact(json) }
+        };
         let entry = |Row { line, key, value }| {
-            let place = key.map_or_else(|| field.name.clone(), |key| [&prefix, stored(key).get()].concat());
+            let place = key.map_or_else(|| field.name.clone(), |key| [&*prefix, &*stored(key)].concat());
             let place = Arc::from(place);
 
-            Ok(Entry { given_place: Arc::clone(&place), place, line, value: Json::of(&*stored(value))? })
+            Ok(Entry {
+                given_place: Arc::clone(&place),
+                place,
+                line,
+                value: Json::of(&RawJson::parse(&stored(value))?)?,
+            })
         };
         let entries = rows.into_iter().map(entry).collect::<Result<_>>()?;
 

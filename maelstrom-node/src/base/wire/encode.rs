@@ -9,9 +9,8 @@ use serde::{
     de::{MapAccess, Visitor},
     ser::{Error, SerializeMap},
 };
-use serde_json::value::RawValue;
 
-use super::{decode::CowStr, lossless::LosslessSerializer, to_json};
+use super::{RawJson, decode::CowStr, lossless::LosslessSerializer, to_json};
 
 /// The fields of a body that Maelstrom's protocol uses.
 pub(super) const RESERVED: [&str; 3] = ["type", "msg_id", "in_reply_to"];
@@ -86,8 +85,8 @@ impl<S: Serializer> PayloadSerializer<S> {
             serialize(LosslessSerializer::custom(&mut json)).map_err(Error::custom)?;
 
             let text = json.into_inner();
-            let value: &RawValue = serde_json::from_slice(&text).map_err(Error::custom)?;
-            map.serialize_entry(name, value)
+            let value: RawJson<'_> = serde_json::from_slice(&text).map_err(Error::custom)?;
+            map.serialize_entry(name, &value)
         })
     }
 
@@ -135,18 +134,18 @@ pub(super) fn serialize_fields<M: SerializeMap>(
     reserved: &[&str],
 ) -> Result<(), M::Error> {
     let json = to_json(value).map_err(Error::custom)?;
-    let fields = split_fields(&json)
+    let fields = split_fields(json.as_raw())
         .ok_or_else(|| Error::custom("the value has no named fields: use a struct or a map"))?;
 
     for (CowStr(name), value) in fields {
         check_unreserved(&name, reserved)?;
-        map.serialize_entry(&name, value)?;
+        map.serialize_entry(&name, &value)?;
     }
     Ok(())
 }
 
 /// Returns the fields of an object or of `null`, and `None` for other values.
-pub(super) fn split_fields(json: &RawValue) -> Option<Vec<(CowStr<'_>, &RawValue)>> {
+pub(super) fn split_fields(json: RawJson<'_>) -> Option<Vec<(CowStr<'_>, RawJson<'_>)>> {
     json.deserialize_any(FieldsVisitor).ok()
 }
 
@@ -172,7 +171,7 @@ impl<P: Serialize> Serialize for WithoutIds<P> {
         let json = to_json(&self.payload).map_err(Error::custom)?;
 
         // A name that can't be read could hide an id. Values other than objects are refused when they become a body.
-        let fields = json.get().starts_with('{').then(|| json.deserialize_any(FieldsVisitor));
+        let fields = json.get().starts_with('{').then(|| json.as_raw().deserialize_any(FieldsVisitor));
         let fields = fields.transpose().map_err(Error::custom)?;
 
         for (CowStr(name), value) in fields.unwrap_or_default() {
@@ -190,7 +189,7 @@ impl<P: Serialize> Serialize for WithoutIds<P> {
 struct FieldsVisitor;
 
 impl<'de> Visitor<'de> for FieldsVisitor {
-    type Value = Vec<(CowStr<'de>, &'de RawValue)>;
+    type Value = Vec<(CowStr<'de>, RawJson<'de>)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")

@@ -6,15 +6,12 @@ use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{Error as _, MapAccess, Visitor, value::MapAccessDeserializer},
 };
-use serde_json::{
-    Value,
-    value::{RawValue, to_raw_value},
-};
+use serde_json::Value;
 
-use super::text::RAW_VALUE;
+use super::{OwnedJson, text::RAW_VALUE};
 
-/// Like a `RawValue`, but also read where serde has buffered the value: within `flatten`, `tag` and `untagged`.
-pub(crate) struct FieldText(Box<RawValue>);
+/// Like an [`OwnedJson`], but also read where serde has buffered the value: within `flatten`, `tag` and `untagged`.
+pub(crate) struct FieldText(pub(crate) OwnedJson);
 
 struct TextVisitor;
 
@@ -31,7 +28,7 @@ impl<'de> Deserialize<'de> for FieldText {
 }
 
 impl<'de> Visitor<'de> for TextVisitor {
-    type Value = Box<RawValue>;
+    type Value = OwnedJson;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("any JSON value")
@@ -43,6 +40,6 @@ impl<'de> Visitor<'de> for TextVisitor {
     }
 
     fn visit_newtype_struct<D: Deserializer<'de>>(self, value: D) -> Result<Self::Value, D::Error> {
-        to_raw_value(&Value::deserialize(value)?).map_err(D::Error::custom)
+        OwnedJson::of(&Value::deserialize(value)?).map_err(D::Error::custom)
     }
 }

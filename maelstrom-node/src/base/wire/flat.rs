@@ -11,10 +11,9 @@ use serde::{
     forward_to_deserialize_any,
     ser::{Error as _, SerializeMap},
 };
-use serde_json::value::RawValue;
 
 use super::{
-    Encode, PayloadSerializer, RawPayload,
+    Encode, PayloadSerializer, RawJson, RawPayload,
     decode::{CowStr, absent_field},
     encode::{RESERVED, check_unreserved, split_fields},
     field_path, to_json,
@@ -53,11 +52,11 @@ impl<S: Serializer> PayloadSerializer<S> {
         self.and(|map| {
             let json = to_json(value).map_err(S::Error::custom)?;
 
-            for (CowStr(name), value) in fields_of(&json, SPARE_OF_REPLY, empty_is_null) {
+            for (CowStr(name), value) in fields_of(json.as_raw(), SPARE_OF_REPLY, empty_is_null) {
                 if RESERVED.contains(&&*name) {
                     return Err(reserved_in_reply(&name));
                 }
-                map.serialize_entry(&name, value)?;
+                map.serialize_entry(&name, &value)?;
             }
             Ok(())
         })
@@ -72,13 +71,13 @@ impl<S: Serializer> PayloadSerializer<S> {
         self.and(|map| {
             let json = to_json(value).map_err(S::Error::custom)?;
 
-            for (CowStr(name), value) in fields_of(&json, place.spare, empty_is_null::<T>) {
+            for (CowStr(name), value) in fields_of(json.as_raw(), place.spare, empty_is_null::<T>) {
                 check_unreserved(&name, &RESERVED)?;
                 if place.is_taken(&name) || !written.0.insert(name.to_string()) {
                     let problem = format_args!("the flattened field `{name}` belongs to another parameter");
                     return Err(S::Error::custom(problem));
                 }
-                map.serialize_entry(&name, value)?;
+                map.serialize_entry(&name, &value)?;
             }
             Ok(())
         })
@@ -131,13 +130,13 @@ impl RawPayload<'_> {
         is_own: impl Fn(&str) -> bool,
         malformed: impl FnOnce(&str, &serde_json::Error) -> Error,
     ) -> Result<T, Error> {
-        if self.get(spare).is_some() {
+        if self.text(spare).is_some() {
             return self.field(spare);
         }
 
         // Only the parser of JSON text reads integer keys, enums and raw values.
         let mut object = Vec::new();
-        let fields = self.iter().filter(|(name, _)| is_own(name));
+        let fields = self.raw_fields().filter(|(name, _)| is_own(name));
         serde_json::Serializer::new(&mut object).collect_map(fields)?;
 
         let value = if object == b"{}" { read_empty() } else { serde_json::from_slice(&object) };
@@ -147,10 +146,10 @@ impl RawPayload<'_> {
 
 /// Returns the fields of a value, or the spare field if they would not be read as that value.
 fn fields_of<'j>(
-    json: &'j RawValue,
+    json: RawJson<'j>,
     spare: &'static str,
     empty_is_null: EmptyIsNull,
-) -> Vec<(CowStr<'j>, &'j RawValue)> {
+) -> Vec<(CowStr<'j>, RawJson<'j>)> {
     let is_null = json.get() == "null";
     let fields = split_fields(json).filter(|fields| match fields[..] {
         [] => empty_is_null().is_none_or(|reads_null| reads_null == is_null),

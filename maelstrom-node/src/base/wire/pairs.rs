@@ -23,9 +23,8 @@ use serde::{
     de::{MapAccess, SeqAccess, Visitor},
     ser::{self, Error as _, Impossible, SerializeSeq},
 };
-use serde_json::value::RawValue;
 
-use super::to_json;
+use super::{OwnedJson, to_json};
 
 /// Writes a map as a list of `[key, value]`, in the map's order.
 ///
@@ -87,7 +86,7 @@ struct MapAsList<S>(S);
 struct List<L> {
     list: L,
     /// A key that was written apart from its value, which has yet to come.
-    key: Option<Box<RawValue>>,
+    key: Option<OwnedJson>,
 }
 
 /// The name of a type, variant or field.

@@ -5,11 +5,11 @@ use std::io;
 use serde::Serialize;
 use serde_json::ser::Formatter;
 
-use super::{RAW_VALUE, plain_len};
+use super::{plain_len, refuse_reserved_key};
 use crate::base::error::{Error, Result};
 
 /// The number of lists and objects around a value beyond which the parser gives up.
-const MAX_LEVELS: usize = 127;
+pub(super) const MAX_LEVELS: usize = 127;
 
 /// Writes `null` for each raw value.
 struct WithoutRawValues;
@@ -20,13 +20,16 @@ impl Formatter for WithoutRawValues {
     }
 }
 
-/// Fails unless this JSON can be decoded.
-pub(crate) fn require_readable(json: &str) -> Result<()> {
+/// Fails unless a value, whose JSON is given, can be decoded.
+pub(crate) fn require_readable<T: Serialize + ?Sized>(value: &T, json: &str) -> Result<()> {
+    refuse_reserved_key(value, json.as_bytes()).map_err(Error::crash)?;
     check(json.as_bytes(), MAX_LEVELS)
 }
 
 /// Fails unless a handler can decode the fields of a payload, whose JSON is given. A raw value is taken to be received as one.
 pub(crate) fn require_readable_fields<T: Serialize + ?Sized>(payload: &T, json: &[u8]) -> Result<()> {
+    refuse_reserved_key(payload, json).map_err(Error::crash)?;
+
     // Each field is decoded by itself.
     let check_fields = |json: &[u8]| check(json, MAX_LEVELS + 1);
 
@@ -52,12 +55,6 @@ fn check(json: &[u8], max_levels: usize) -> Result<()> {
                     "a value that is nested more than {MAX_LEVELS} levels deep could not be read again"
                 )));
             }
-            // A `Value` takes such an object for a wrapper of JSON text. It sorts its keys, so a client can put this one first.
-            b'{' if begins_with_string(rest, RAW_VALUE) => {
-                return Err(Error::crash(format_args!(
-                    "an object that begins with the key `{RAW_VALUE}` could not be read again"
-                )));
-            }
             b'[' | b'{' => levels += 1,
             b']' | b'}' => levels = levels.saturating_sub(1),
             _ => {}
@@ -75,9 +72,4 @@ fn after_string(mut rest: &[u8]) -> &[u8] {
             [] => return &[],
         }
     }
-}
-
-fn begins_with_string(json: &[u8], text: &str) -> bool {
-    let rest = json.strip_prefix(b"\"").and_then(|rest| rest.strip_prefix(text.as_bytes()));
-    rest.is_some_and(|rest| rest.starts_with(b"\""))
 }

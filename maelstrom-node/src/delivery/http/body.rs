@@ -3,9 +3,12 @@
 use std::{collections::BTreeMap, fmt};
 
 use serde::de::DeserializeOwned;
-use serde_json::{Value, value::RawValue};
+use serde_json::Value;
 
-use crate::{base::error::Error, delivery::idempotency::check_key};
+use crate::{
+    base::{error::Error, wire::RawJson},
+    delivery::idempotency::check_key,
+};
 
 /// The size of a request's body, in bytes.
 pub const MAX_BODY: usize = 1 << 20;
@@ -14,7 +17,7 @@ pub const MAX_BODY: usize = 1 << 20;
 const HEADER: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 
 /// A JSON object whose values are not parsed.
-pub type Fields<'t> = BTreeMap<String, &'t RawValue>;
+pub type Fields<'t> = BTreeMap<String, RawJson<'t>>;
 
 /// Why a client may not send a request.
 #[derive(Debug)]

@@ -15,8 +15,6 @@ use std::{
     time::Duration,
 };
 
-use serde_json::value::RawValue;
-
 use super::{
     Digest, Key,
     period::{PERIOD, Period},
@@ -25,7 +23,10 @@ use super::{
     wire::NUMBER_SIGN,
 };
 use crate::{
-    base::error::{Error, Result},
+    base::{
+        error::{Error, Result},
+        wire::RawJson,
+    },
     storage::Storage,
 };
 
@@ -187,7 +188,7 @@ impl Ledger {
     }
 
     /// Stores a reply, or that it was too large.
-    pub(crate) fn put_reply(&self, storage: Storage<'_>, key: &str, request: Request, reply: &RawValue) {
+    pub(crate) fn put_reply(&self, storage: Storage<'_>, key: &str, request: Request, reply: RawJson<'_>) {
         self.put(storage, key, request, Some(reply));
     }
 
@@ -200,7 +201,7 @@ impl Ledger {
     }
 
     /// Returns about how large the records of a reply are, at most.
-    pub(crate) fn record_bytes(&self, key: &str, reply: &RawValue) -> usize {
+    pub(crate) fn record_bytes(&self, key: &str, reply: RawJson<'_>) -> usize {
         const FRAME_BYTES: usize = 128;
 
         let tables = if self.ttl.get().is_zero() { 1 } else { 2 };
@@ -208,7 +209,7 @@ impl Ledger {
         tables * (FRAME_BYTES + key.len() + kept.unwrap_or_default())
     }
 
-    fn put(&self, storage: Storage<'_>, key: &str, request: Request, reply: Option<&RawValue>) -> Place {
+    fn put(&self, storage: Storage<'_>, key: &str, request: Request, reply: Option<RawJson<'_>>) -> Place {
         let recent = self.recent(storage).put(self.period().number, key, request.digest, reply);
         let retained = request.is_retained.then(|| {
             let expiry = self.retention.borrow_mut().add_expiry(self.ttl.get());

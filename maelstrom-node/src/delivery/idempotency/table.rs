@@ -7,11 +7,13 @@
 use std::{cell::RefCell, cmp::Reverse, collections::BTreeSet};
 
 use serde::de::IgnoredAny;
-use serde_json::value::RawValue;
 
 use super::Digest;
 use crate::{
-    base::error::{Error, Result},
+    base::{
+        error::{Error, Result},
+        wire::{OwnedJson, RawJson},
+    },
     storage::{Json, Storage},
 };
 
@@ -61,7 +63,7 @@ pub(crate) enum Outcome {
     /// The handler has begun, and not replied.
     Begun,
     /// The payload of its reply.
-    Replied(Box<RawValue>),
+    Replied(OwnedJson),
     /// There was no room for the reply, or a later key has needed that room.
     TooLarge,
 }
@@ -119,7 +121,7 @@ impl Table<'_> {
     }
 
     /// Stores a reply, or that it was too large. Without one, stores that the handler has begun. Returns the place of the entry.
-    pub(super) fn put(&self, number: u64, key: &str, request: Digest, reply: Option<&RawValue>) -> String {
+    pub(super) fn put(&self, number: u64, key: &str, request: Digest, reply: Option<RawJson<'_>>) -> String {
         let Limits { bytes, spare_bytes, reply_bytes, .. } = self.limits;
         let room = (bytes + spare_bytes).saturating_sub(self.entries.snapshot().size());
         let outcome = match reply {
@@ -177,7 +179,7 @@ impl Table<'_> {
 }
 
 impl Entry {
-    fn read(request: &str, outcome: Box<RawValue>) -> Option<Self> {
+    fn read(request: &str, outcome: OwnedJson) -> Option<Self> {
         let outcome = match outcome.get() {
             BEGUN => Outcome::Begun,
             TOO_LARGE => Outcome::TooLarge,
@@ -194,6 +196,6 @@ pub(super) fn place_of(number: u64, key: &str) -> String {
     format!("{number:08x}/{key}")
 }
 
-fn constant(json: &'static str) -> &'static RawValue {
-    serde_json::from_str(json).expect("it is JSON")
+fn constant(json: &'static str) -> RawJson<'static> {
+    RawJson::from_valid(json)
 }

@@ -14,9 +14,9 @@ use std::{
 };
 
 use maelstrom::{Error, NodeId, Result, storage::Storage};
-use serde_json::value::RawValue;
 
 use super::wire::{Batch, Cursor};
+use crate::base::wire::RawJson;
 
 /// The part of the storage that maps each sender to its cursor.
 const CURSORS: &str = "$reliable/from";
@@ -44,7 +44,7 @@ pub(crate) struct Inbox {
 /// What a receiver has to do about a batch, all in the same step.
 pub(crate) struct Admission<'m> {
     /// To handle.
-    pub(crate) messages: Vec<&'m RawValue>,
+    pub(crate) messages: Vec<RawJson<'m>>,
     /// To send.
     pub(crate) acknowledgement: Cursor,
     /// To log.

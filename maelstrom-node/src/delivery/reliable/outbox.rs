@@ -7,17 +7,16 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{Hash, Hasher},
-    rc::Rc,
     time::Duration,
 };
 
 use maelstrom::{Error, NodeId, Result, storage::Storage};
-use serde_json::value::RawValue;
 
 use super::{
     queue::{Queue, STREAMS},
     wire::{Batch, Cursor, MAX_MESSAGE_BYTES},
 };
+use crate::base::wire::OwnedJson;
 
 /// The maximum length of all messages to one receiver that are not acknowledged.
 const MAX_QUEUE_BYTES: usize = 4 << 20;
@@ -79,9 +78,8 @@ impl Outbox {
     }
 
     /// Queues the body of a message for all receivers, or for none.
-    pub(crate) fn push(&mut self, storage: Storage<'_>, to: &[NodeId], message: Box<RawValue>) -> Result<()> {
+    pub(crate) fn push(&mut self, storage: Storage<'_>, to: &[NodeId], message: &OwnedJson) -> Result<()> {
         self.check_room(to, message.get().len())?;
-        let message = Rc::<RawValue>::from(message);
 
         for receiver in to {
             if !self.waits_for(receiver) {
@@ -90,7 +88,7 @@ impl Outbox {
 
             let create = || Link::new(Queue::create(storage, receiver, self.seed));
             let link = self.links.entry(receiver.clone()).or_insert_with(create);
-            link.queue.push(storage, self.seed, Rc::clone(&message))?;
+            link.queue.push(storage, self.seed, message.clone())?;
         }
         Ok(())
     }

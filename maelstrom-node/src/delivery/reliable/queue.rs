@@ -4,14 +4,15 @@
 //! messages only to a stream that it has begun itself. A stored message keeps its stream and its number, by which its
 //! receiver recognizes it.
 
-use std::{collections::VecDeque, rc::Rc};
+use std::collections::VecDeque;
 
 use maelstrom::{
     NodeId, Result,
     rand::{Rng, SeedableRng, rngs::ChaCha8Rng},
     storage::Storage,
 };
-use serde_json::value::RawValue;
+
+use crate::base::wire::{OwnedJson, RawJson};
 
 /// The part of the storage that maps each receiver to the stream that is being sent. The messages are the log of a part below it.
 pub(crate) const STREAMS: &str = "$reliable/to";
@@ -26,7 +27,7 @@ pub(super) struct Queue {
     stream: u64,
     /// The number of the first message.
     first: u64,
-    messages: VecDeque<Rc<RawValue>>,
+    messages: VecDeque<OwnedJson>,
     bytes: usize,
     /// At most one for each message.
     starts: VecDeque<Start>,
@@ -58,9 +59,9 @@ impl Queue {
         queue.stream = storage.part(STREAMS).get(receiver)?.unwrap_or_default();
         queue.first = storage.part(&queue.messages_part()).first_index();
 
-        for message in storage.part(&queue.messages_part()).entries::<Box<RawValue>>(..)? {
+        for message in storage.part(&queue.messages_part()).entries::<OwnedJson>(..)? {
             queue.bytes += message.get().len();
-            queue.messages.push_back(message.into());
+            queue.messages.push_back(message);
         }
         for (stream, first, follows) in storage.part(&queue.starts_part()).entries(..)? {
             queue.starts.push_back(Start { stream, first, follows });
@@ -73,12 +74,12 @@ impl Queue {
     }
 
     /// Adds a message to a stream of this incarnation.
-    pub(super) fn push(&mut self, storage: Storage<'_>, seed: u64, message: Rc<RawValue>) -> Result<()> {
+    pub(super) fn push(&mut self, storage: Storage<'_>, seed: u64, message: OwnedJson) -> Result<()> {
         if self.is_inherited {
             self.begin_stream(storage, seed)?;
         }
 
-        storage.part(&self.messages_part()).append_verbatim(&*message)?;
+        storage.part(&self.messages_part()).append_verbatim(&message)?;
         self.bytes += message.get().len();
         self.messages.push_back(message);
         Ok(())
@@ -120,8 +121,8 @@ impl Queue {
     }
 
     /// Returns the messages of the stream that is being sent.
-    pub(super) fn stream_messages(&self) -> impl Iterator<Item = &RawValue> {
-        (self.first..self.stream_end()).zip(&self.messages).map(|(_, message)| &**message)
+    pub(super) fn stream_messages(&self) -> impl Iterator<Item = RawJson<'_>> {
+        (self.first..self.stream_end()).zip(&self.messages).map(|(_, message)| message.as_raw())
     }
 
     /// Returns the number after the last of them.

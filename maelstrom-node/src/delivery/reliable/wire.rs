@@ -47,7 +47,8 @@
 
 use maelstrom::{Error, PayloadSerializer, RawPayload, Result};
 use serde::{Serialize, Serializer};
-use serde_json::value::RawValue;
+
+use crate::base::wire::RawJson;
 
 /// The type of a [`Batch`].
 pub(crate) const BATCH: &str = "$reliable";
@@ -68,7 +69,7 @@ pub(crate) struct Batch<'m> {
     pub(super) follows: Option<u64>,
     /// The number of the first message. The sender has no earlier ones.
     pub(super) first: u64,
-    pub(super) messages: Vec<&'m RawValue>,
+    pub(super) messages: Vec<RawJson<'m>>,
 }
 
 /// How far a receiver has handled the messages of a sender.

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     base::{
         error::Result,
-        wire::{Body, Message, NodeId},
+        wire::{Body, Message, NodeId, RawJson, RawMessage},
     },
     engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine, options::TestOptions},
     node::{
@@ -374,7 +374,7 @@ impl TestDriver {
                 continue;
             }
 
-            let message: Message<Value> = serde_json::from_str(line).expect("the engine writes messages");
+            let message = read_message(line).expect("the engine writes messages");
             if message.dest == message.src {
                 match (message.body.msg_id, message.body.in_reply_to) {
                     (_, Some(call)) if self.own_calls.unanswered.remove(&call) => {
@@ -421,4 +421,14 @@ fn engine(node: UnstartedNode, options: EngineOptions) -> AnyEngine {
     let engine = AnyEngine::new(node, options);
     engine.runtime().hints.go_to_stderr.set(true);
     engine
+}
+
+/// Parses a line that the node has sent. Unlike `serde_json::from_str`, it treats every key as an ordinary one.
+fn read_message(line: &str) -> Result<Message<Value>> {
+    let RawMessage { src, dest, body: Body { msg_id, in_reply_to, payload } } = RawMessage::from_line(line)?;
+    let kind = payload.text("type").map(|json| ("type", RawJson::from_valid(json)));
+    let fields = kind.into_iter().chain(payload.raw_fields());
+    let payload = fields.map(|(name, json)| Ok((name, json.to_value()?))).collect::<Result<Value>>()?;
+
+    Ok(Message { src, dest, body: Body { msg_id, in_reply_to, payload } })
 }

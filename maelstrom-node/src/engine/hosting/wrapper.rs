@@ -6,13 +6,12 @@ use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration}
 
 use rand::RngExt;
 use serde::Serialize;
-use serde_json::value::RawValue;
 
 use crate::{
     base::{
         error::{Error, ErrorCode, Result},
         limits::MAX_REPLY_BYTES,
-        wire::{Body, NodeId, RawMessage, RawPayload, raw_value},
+        wire::{Body, NodeId, OwnedJson, RawJson, RawMessage, RawPayload},
     },
     delivery::{
         idempotency::{KEYED, KeyedRequest},
@@ -77,7 +76,7 @@ pub fn mark_handler_error(body: &str) -> Option<String> {
         reply.kind() == "error" && matches!(code, ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable);
     let fields = body.trim_end().strip_suffix('}')?;
 
-    (is_transient && reply.get(FROM_HANDLER).is_none())
+    (is_transient && reply.text(FROM_HANDLER).is_none())
         .then(|| format!(r#"{fields},"{FROM_HANDLER}":true}}"#))
 }
 
@@ -218,9 +217,8 @@ pub fn halt(ctx: &Outer, outcome: Result<()>) {
 }
 
 /// Returns the text of a batch.
-#[expect(clippy::missing_panics_doc, reason = "a batch is always JSON")]
-pub fn raw_batch(records: &Batch) -> Box<RawValue> {
-    raw_value(&records.to_string()).expect("the text of a batch is JSON").to_owned()
+pub fn raw_batch(records: &Batch) -> OwnedJson {
+    RawJson::from_valid(&records.to_string()).into()
 }
 
 /// Returns all that the node has stored.

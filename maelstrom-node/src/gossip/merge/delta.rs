@@ -9,21 +9,19 @@ use std::{
     error::Error as _,
     fmt,
     hash::{Hash, Hasher},
-    rc::Rc,
 };
 
-use maelstrom::storage::Json;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
-use serde_json::{
-    Value,
-    value::{RawValue, to_raw_value},
+use maelstrom::{
+    driver_api::{OwnedJson, RawJson, steps::refuse_reserved_key},
+    storage::Json,
 };
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::json::is_preserved;
 
 /// A delta as JSON. Two are equal if their texts are.
 #[derive(Clone)]
-pub(crate) struct Delta(Rc<RawValue>);
+pub(crate) struct Delta(OwnedJson);
 
 /// What becomes of a delta that this version decodes and encodes again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -38,7 +36,7 @@ pub(crate) enum Fidelity {
 impl Delta {
     /// Encodes a new change, or tells why JSON can't carry it.
     pub(crate) fn checked<D: Serialize>(delta: &D) -> Result<Self, String> {
-        write_delta(delta).map(|json| Self(json.into()))
+        write_delta(delta).map(Self)
     }
 
     /// Encodes a delta that has come from JSON.
@@ -46,8 +44,8 @@ impl Delta {
     /// # Panics
     /// If it is no JSON, such as a map with tuples as keys. That is a mistake in its type.
     pub(crate) fn encode<D: Serialize>(delta: &D) -> Self {
-        match to_raw_value(delta) {
-            Ok(json) => Self(json.into()),
+        match OwnedJson::of(delta) {
+            Ok(json) => Self(json),
             Err(error) => panic!("a delta of type `{}` can't be written as JSON: {error}", type_name::<D>()),
         }
     }
@@ -56,8 +54,8 @@ impl Delta {
         serde_json::from_str(self.0.get())
     }
 
-    pub(crate) fn json(&self) -> &RawValue {
-        &self.0
+    pub(crate) fn json(&self) -> RawJson<'_> {
+        self.0.as_raw()
     }
 
     /// Returns its size in a message, with the comma.
@@ -75,7 +73,7 @@ impl Delta {
             return Fidelity::Exact;
         }
 
-        match (self.decode::<Value>(), copy.decode::<Value>()) {
+        match (self.json().to_value(), copy.json().to_value()) {
             (Ok(original), Ok(copy)) if is_preserved(&original, &copy) => Fidelity::Respelled,
             _ => Fidelity::Lossy,
         }
@@ -83,9 +81,12 @@ impl Delta {
 }
 
 /// Returns the JSON of a delta, or why it has none. It refuses what messages and storage refuse, such as NaN.
-pub(crate) fn write_delta<D: Serialize>(delta: &D) -> Result<Box<RawValue>, String> {
+pub(crate) fn write_delta<D: Serialize>(delta: &D) -> Result<OwnedJson, String> {
     let json = Json::of(delta).map_err(|error| error.source().unwrap_or(&error).to_string())?;
-    serde_json::from_str(json.as_str()).map_err(|error| error.to_string())
+
+    refuse_reserved_key(delta, json.as_str().as_bytes())
+        .and_then(|()| RawJson::parse(json.as_str()).map(OwnedJson::from))
+        .map_err(|error| error.to_string())
 }
 
 pub(crate) fn total_bytes(deltas: &[Delta]) -> usize {
@@ -144,6 +145,6 @@ impl Serialize for Delta {
 
 impl<'de> Deserialize<'de> for Delta {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Box::<RawValue>::deserialize(deserializer).map(|json| Self(json.into()))
+        OwnedJson::deserialize(deserializer).map(Self)
     }
 }

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::driver_api::steps::unread_member;
+use maelstrom::driver_api::{RawJson, steps::unread_member};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::nesting::{self, Path, path_step};
 use crate::gossip::{
@@ -35,8 +34,8 @@ impl<D> Foreign<D> {
     }
 
     /// Reads the delta of a struct. `read` gets the name and the delta of the field, and returns `None` for an unknown one.
-    pub fn in_field(json: &RawValue, read: fn(&str, &RawValue) -> Option<Self>) -> Self {
-        let fields = parse::<BTreeMap<String, &RawValue>>(json).filter(|fields| fields.len() == 1);
+    pub fn in_field(json: RawJson<'_>, read: fn(&str, RawJson<'_>) -> Option<Self>) -> Self {
+        let fields = parse::<BTreeMap<String, RawJson<'_>>>(json).filter(|fields| fields.len() == 1);
         let Some((field, delta)) = fields.and_then(|mut fields| fields.pop_first()) else {
             return Self::opaque();
         };
@@ -59,7 +58,7 @@ impl<D> Foreign<D> {
     }
 }
 
-pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: &RawValue) -> Foreign<D> {
+pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: RawJson<'_>) -> Foreign<D> {
     let unread = unread_member::<D>(json.get());
     let partial_write = unread.and_then(|member| Some((leaf_id(&parse::<D>(json)?), member)));
 
@@ -68,8 +67,8 @@ pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: &RawValue) -> For
 
 /// Reads the key of a map, and the delta of its value.
 pub(super) fn read_entry<K: Serialize + DeserializeOwned, V: Merge>(
-    written_key: &RawValue,
-    delta: &RawValue,
+    written_key: RawJson<'_>,
+    delta: RawJson<'_>,
 ) -> Foreign<(K, V::Delta)> {
     let Some(key) = parse::<K>(written_key) else { return Foreign::opaque() };
     let foreign = nesting::read_foreign::<V>(delta).under(&key);
@@ -87,13 +86,13 @@ pub(super) fn leaf_id(delta: &impl Serialize) -> u64 {
     stable_hash(&unordered_text(delta))
 }
 
-pub(super) fn parse<'j, T: Deserialize<'j>>(json: &'j RawValue) -> Option<T> {
+pub(super) fn parse<'j, T: Deserialize<'j>>(json: RawJson<'j>) -> Option<T> {
     serde_json::from_str(json.get()).ok()
 }
 
 /// Whether what was read from some JSON has all that it says.
-fn is_read_in_full(original: &RawValue, copy: &impl Serialize) -> bool {
+fn is_read_in_full(original: RawJson<'_>, copy: &impl Serialize) -> bool {
     // `to_value` would widen an `f32` to other digits.
-    let copy = Delta::encode(copy).decode().ok();
-    parse(original).zip(copy).is_some_and(|(original, copy)| is_preserved(&original, &copy))
+    let copy = Delta::encode(copy).json().to_value().ok();
+    original.to_value().ok().zip(copy).is_some_and(|(original, copy)| is_preserved(&original, &copy))
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
+use maelstrom::driver_api::RawJson;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::{
     foreign::{Foreign, parse, read_entry},
@@ -73,7 +73,7 @@ where
             .map(|part| (key.clone(), part))
     }
 
-    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+    fn read_foreign(json: RawJson<'_>) -> Foreign<Self::Delta> {
         parse(json).map_or_else(Foreign::opaque, |(key, delta)| read_entry::<K, V>(key, delta))
     }
 

@@ -6,8 +6,8 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use maelstrom::driver_api::RawJson;
 use serde::Serialize;
-use serde_json::value::RawValue;
 
 use super::foreign::{Foreign, leaf_id, read_leaf};
 use crate::gossip::Merge;
@@ -24,7 +24,7 @@ pub struct Nesting<T: Merge> {
     show: fn(&mut T, T::Delta, i128) -> bool,
     hide: fn(&mut T, &T::Delta, usize),
     claim: fn(&T, &mut T::Delta) -> Claim<T::Delta>,
-    read_foreign: fn(&RawValue) -> Foreign<T::Delta>,
+    read_foreign: fn(RawJson<'_>) -> Foreign<T::Delta>,
     overwritten: fn(&T, &T::Delta) -> Vec<u64>,
 }
 
@@ -46,7 +46,7 @@ pub trait Nested {
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta>;
 
     /// Reads what it can of a delta that this version does not fully understand.
-    fn read_foreign(_json: &RawValue) -> Foreign<Self::Delta> {
+    fn read_foreign(_json: RawJson<'_>) -> Foreign<Self::Delta> {
         Foreign::opaque()
     }
 
@@ -170,7 +170,7 @@ pub fn claim<T: Merge>(value: &T, delta: &mut T::Delta) -> Claim<T::Delta> {
 }
 
 /// Is [`Nested::read_foreign`] for any type.
-pub fn read_foreign<T: Merge>(json: &RawValue) -> Foreign<T::Delta> {
+pub fn read_foreign<T: Merge>(json: RawJson<'_>) -> Foreign<T::Delta> {
     (T::NESTING.read_foreign)(json)
 }
 

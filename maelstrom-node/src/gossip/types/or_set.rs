@@ -8,8 +8,8 @@ use std::{
     slice,
 };
 
+use maelstrom::driver_api::RawJson;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::{
     dots::{Dot, DotRange, Dots},
@@ -158,8 +158,8 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
         Claim::None
     }
 
-    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
-        let insertion = parse::<((&RawValue, Dot), NoRemovals)>(json);
+    fn read_foreign(json: RawJson<'_>) -> Foreign<Self::Delta> {
+        let insertion = parse::<((RawJson<'_>, Dot), NoRemovals)>(json);
         let sealed = insertion.map(|((_, dot), [])| OrSetDelta::sealed(Sealed::boxed(None, dot, json)));
 
         Foreign { sealed, ..Foreign::opaque() }

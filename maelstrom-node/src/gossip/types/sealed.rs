@@ -5,8 +5,8 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
+use maelstrom::driver_api::RawJson;
 use serde::{Serialize, Serializer, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::dots::{Dot, DotRange};
 
@@ -33,18 +33,18 @@ pub(super) struct SealedUpdates<K> {
 
 impl<K> Sealed<K> {
     /// Returns it in a box, since few deltas have one.
-    pub(super) fn boxed(key: Option<K>, dot: Dot, json: &RawValue) -> Box<Self> {
+    pub(super) fn boxed(key: Option<K>, dot: Dot, json: RawJson<'_>) -> Box<Self> {
         Box::new(Self { key, dot, delta: Verbatim::new(json) })
     }
 }
 
 impl Verbatim {
-    pub(super) fn new(json: &RawValue) -> Self {
+    pub(super) fn new(json: RawJson<'_>) -> Self {
         Self(json.get().into())
     }
 
-    pub(super) fn json(&self) -> &RawValue {
-        serde_json::from_str(&self.0).expect("it was JSON")
+    pub(super) fn json(&self) -> RawJson<'_> {
+        RawJson::parse(&self.0).expect("it was JSON")
     }
 }
 

@@ -118,7 +118,9 @@ fn is_change(
         return true;
     }
 
-    let (Some(Ok(old)), Some(Ok(new))) = (old.map(Json::read), new.map(Json::read)) else { return false };
+    let (Some(Ok(old)), Some(Ok(new))) = (old.map(Json::to_value), new.map(Json::to_value)) else {
+        return false;
+    };
     let registry = &shared.whole.durable;
     let moved = moved_values::find(&old, &new, &mut |one, other| {
         registry.are_equal(address, node.any_state(), [one, other])

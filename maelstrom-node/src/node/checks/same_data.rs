@@ -9,7 +9,7 @@ use crate::{base::limits::shortened, storage::Json};
 
 /// Compares two records, of which `None` does not exist.
 pub fn is_same_data(one: Option<&Json>, other: Option<&Json>) -> bool {
-    let content = |record: Option<&Json>| match record?.read().ok()? {
+    let content = |record: Option<&Json>| match record?.to_value().ok()? {
         // A map to `()` is a set, whose entries have nothing else to show.
         Value::Null => Some(Value::Null),
         value => without_defaults(value),

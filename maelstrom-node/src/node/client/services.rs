@@ -3,7 +3,6 @@
 use std::{fmt, pin::pin, rc::Rc, time::Duration};
 
 use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error as _};
-use serde_json::value::RawValue;
 
 use super::{
     Call, Request,
@@ -14,7 +13,7 @@ use super::{
 use crate::{
     base::{
         error::{Error, ErrorCode, Result},
-        wire::{NodeId, PayloadSerializer, RawPayload, to_json},
+        wire::{NodeId, OwnedJson, PayloadSerializer, RawJson, RawPayload, to_json},
     },
     node::context::Caller,
     shared_state::{Backoff, Runtime},
@@ -224,7 +223,7 @@ impl KeyValue {
     fn call<T, S>(
         &self,
         kind: &'static str,
-        fields: &[(&'static str, serde_json::Result<Box<RawValue>>)],
+        fields: &[(&'static str, serde_json::Result<OwnedJson>)],
         reply: &'static str,
         shape: S,
     ) -> Call<T, S> {
@@ -245,16 +244,16 @@ fn is_conflict(error: &Error) -> bool {
 /// The shape of the reply to a read, which gives the value together with its JSON.
 struct WithJson;
 
-impl<V: DeserializeOwned> Shape<(V, Box<RawValue>)> for WithJson {
-    fn read(&self, reply: &RawPayload<'_>) -> Result<(V, Box<RawValue>)> {
-        Ok((reply.field(VALUE)?, reply.get(VALUE).unwrap_or(RawValue::NULL).to_owned()))
+impl<V: DeserializeOwned> Shape<(V, OwnedJson)> for WithJson {
+    fn read(&self, reply: &RawPayload<'_>) -> Result<(V, OwnedJson)> {
+        Ok((reply.field(VALUE)?, reply.text(VALUE).map_or(RawJson::NULL, RawJson::from_valid).into()))
     }
 }
 
 /// The payload of a request to a service.
 struct Operation<'f> {
     kind: &'static str,
-    fields: &'f [(&'static str, serde_json::Result<Box<RawValue>>)],
+    fields: &'f [(&'static str, serde_json::Result<OwnedJson>)],
 }
 
 impl Serialize for Operation<'_> {

@@ -102,7 +102,7 @@ impl<T: Storable> Field for Durable<T> {
     }
 
     fn is_blank(&self) -> bool {
-        Json::of(&self.value).and_then(|json| json.read()).is_ok_and(|value| is_blank(&value))
+        Json::of(&self.value).and_then(|json| json.to_value()).is_ok_and(|value| is_blank(&value))
     }
 
     fn touch_all(&mut self) {

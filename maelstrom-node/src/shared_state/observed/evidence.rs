@@ -6,11 +6,9 @@ use std::{
     rc::Rc,
 };
 
-use serde_json::value::RawValue;
-
 use crate::base::{
     error::{Error, ErrorCode},
-    wire::RawPayload,
+    wire::{RawJson, RawPayload},
 };
 
 /// What all engines of one run share with their test.
@@ -120,7 +118,7 @@ impl Collector {
     }
 
     /// Notes the reply to a request with a key, which may come long after its handler has returned.
-    pub(crate) fn note_reply(&self, key: &str, reply: &RawValue) {
+    pub(crate) fn note_reply(&self, key: &str, reply: RawJson<'_>) {
         let Some(handler) = self.open.borrow_mut().remove(key) else { return };
         let Ok(reply) = serde_json::from_str::<RawPayload<'_>>(reply.get()) else { return };
 

@@ -2,12 +2,13 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use maelstrom::driver_api::RawJson;
 use maelstrom_check::__private::without_position;
 use serde::{
     Deserializer as _,
     de::{DeserializeOwned, Error as _, MapAccess, SeqAccess, Visitor},
 };
-use serde_json::{Deserializer, value::RawValue};
+use serde_json::Deserializer;
 
 use super::{InputError, excerpt, line_after, listed, meant, pasted_character};
 use crate::Value;
@@ -36,7 +37,7 @@ impl<'t> Json<'t> {
     /// # Errors
     /// If it is not JSON.
     pub fn parse(document: &'t str) -> Result<Self, InputError> {
-        match serde_json::from_str::<&RawValue>(document) {
+        match serde_json::from_str::<RawJson<'_>>(document) {
             Ok(raw) => Ok(Self { document, text: raw.get() }),
             Err(error) => Err(syntax_error(document, &error)),
         }
@@ -164,7 +165,7 @@ impl<'t> Members<'t> {
 struct Entries;
 
 impl<'t> Visitor<'t> for Entries {
-    type Value = Vec<(String, &'t RawValue)>;
+    type Value = Vec<(String, RawJson<'t>)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
@@ -187,7 +188,7 @@ struct Elements {
 }
 
 impl<'t> Visitor<'t> for Elements {
-    type Value = Vec<&'t RawValue>;
+    type Value = Vec<RawJson<'t>>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list")

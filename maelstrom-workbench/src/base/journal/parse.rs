@@ -2,8 +2,8 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
+use maelstrom::driver_api::RawJson;
 use serde::Deserialize;
-use serde_json::value::RawValue;
 
 use super::{Cause, Event, EventKind};
 use crate::base::envelope::split_id;
@@ -77,7 +77,7 @@ struct Line<'l> {
     #[serde(default)]
     handled: Option<u64>,
     #[serde(borrow)]
-    message: &'l RawValue,
+    message: RawJson<'l>,
 }
 
 #[derive(Clone, Copy, Deserialize)]

@@ -6,7 +6,7 @@ use maelstrom::{RawMessage, RawPayload, driver_api::once::KEYED};
 use serde_json::{Map, Value};
 
 use super::message_kind;
-use crate::base::keyed::without_key;
+use crate::base::{envelope::parse_object, keyed::without_key};
 
 /// The type of a batch of `#[message(reliable)]`s.
 pub(crate) const RELIABLE: &str = "$reliable";
@@ -55,7 +55,7 @@ pub(crate) fn without_streams(kind: &str, fields: &str) -> Option<Map<String, Va
         return None;
     }
 
-    let mut fields: Map<String, Value> = serde_json::from_str(fields).ok()?;
+    let mut fields = parse_object(fields)?;
     fields.retain(|name, _| !matches!(name.as_str(), "stream" | "replaces" | "follows"));
     Some(fields)
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::Op;
 use crate::{
     Difference, Value,
-    base::{history::Kind, keyed::with_key},
+    base::{envelope::parse_object, history::Kind, keyed::with_key},
 };
 
 /// Enough for most requests, which then take one allocation.
@@ -59,7 +59,7 @@ impl RequestBody {
     }
 
     pub(crate) fn to_map(&self) -> serde_json::Map<String, serde_json::Value> {
-        serde_json::from_str(&self.to_string()).expect("it was written as JSON")
+        parse_object(&self.to_string()).expect("it was written as JSON")
     }
 
     /// Returns its `type`, or nothing if it has none.

@@ -2,9 +2,9 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
+use maelstrom::driver_api::RawJson;
 use maelstrom_check::__private::without_line_number;
 use serde::{Deserialize, de::IgnoredAny};
-use serde_json::value::RawValue;
 
 use super::{lines::begins_like_message, node::MAX_LINE};
 use crate::{
@@ -60,10 +60,10 @@ fn read_any(line: &str) -> Result<NodeMessage<'_>, InvalidLine> {
         InvalidLine::InvalidJson(without_line_number(&error))
     };
     // Text after the first value is ignored, as in Maelstrom.
-    let value = <&RawValue>::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(invalid)?;
+    let value = <RawJson<'_>>::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(invalid)?;
     let is_followed = line.trim_start()[value.get().len()..].contains('{');
     // Of duplicate fields the last one counts.
-    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(value.get()).map_err(invalid)?;
+    let mut fields: BTreeMap<String, RawJson<'_>> = serde_json::from_str(value.get()).map_err(invalid)?;
 
     let mut wrong = Vec::new();
     let mut string = |name: &str| -> String {
@@ -84,7 +84,7 @@ fn read_any(line: &str) -> Result<NodeMessage<'_>, InvalidLine> {
         })
     };
     let (src, dest) = (string("src"), string("dest"));
-    let body = match fields.remove("body").map(RawValue::get) {
+    let body = match fields.remove("body").map(RawJson::get) {
         None | Some("null") => "{}",
         Some(body) => {
             if body.starts_with("\"{") {
@@ -108,7 +108,7 @@ fn read_any(line: &str) -> Result<NodeMessage<'_>, InvalidLine> {
 }
 
 /// Describes a field that a message does not have, with its fix. One is enough: a line of a log may have many.
-fn unknown_field(fields: &BTreeMap<String, &RawValue>) -> Option<String> {
+fn unknown_field(fields: &BTreeMap<String, RawJson<'_>>) -> Option<String> {
     let fix_of = |name: &str| match &*name.to_lowercase() {
         "src" | "source" | "from" | "sender" => Some("name it `src`"),
         "dest" | "dst" | "destination" | "to" | "target" => Some("name it `dest`"),

@@ -2,12 +2,11 @@
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
-use maelstrom::driver_api::once::KEYED;
+use maelstrom::driver_api::{RawJson, once::KEYED};
 use serde::{
     Deserialize, Deserializer,
     de::{MapAccess, Visitor},
 };
-use serde_json::value::RawValue;
 
 use super::{compact_json::compact_json, text};
 use crate::base::{
@@ -32,7 +31,7 @@ pub(super) struct Line<'l> {
     pub(super) dest: Cow<'l, str>,
     body: Fields<'l>,
     /// Its idempotency key as JSON, unless that was generated.
-    chosen_key: Option<&'l RawValue>,
+    chosen_key: Option<RawJson<'l>>,
 }
 
 impl<'l> Line<'l> {
@@ -53,7 +52,7 @@ impl<'l> Line<'l> {
 
     /// Returns a field of the body as JSON.
     fn field(&self, name: &str) -> Option<&str> {
-        self.body.get(name).map(RawValue::get)
+        self.body.get(name).map(RawJson::get)
     }
 
     pub(super) fn id(&self, name: &str) -> Option<u64> {
@@ -156,10 +155,10 @@ impl Kept {
 }
 
 /// The fields of an object in their order.
-struct Fields<'l>(Vec<(Cow<'l, str>, &'l RawValue)>);
+struct Fields<'l>(Vec<(Cow<'l, str>, RawJson<'l>)>);
 
 impl<'l> Fields<'l> {
-    fn get(&self, name: &str) -> Option<&'l RawValue> {
+    fn get(&self, name: &str) -> Option<RawJson<'l>> {
         self.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| *value)
     }
 
@@ -179,7 +178,7 @@ impl<'l> Fields<'l> {
         Some(request)
     }
 
-    fn chosen_key(&self) -> Option<&'l RawValue> {
+    fn chosen_key(&self) -> Option<RawJson<'l>> {
         let is_generated = self.get("generated").is_some_and(|value| value.get() == "true");
 
         self.text("key").filter(|key| !is_generated && !key.starts_with(KEY_OF_LOAD))?;

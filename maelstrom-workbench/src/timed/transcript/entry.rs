@@ -12,9 +12,8 @@ use std::{
 };
 
 use foldhash::fast::FixedState;
-use maelstrom::engine::Output;
+use maelstrom::{driver_api::RawJson, engine::Output};
 use serde::de::IgnoredAny;
-use serde_json::value::RawValue;
 
 use crate::{
     base::{
@@ -181,5 +180,5 @@ fn fold(hash: u64) -> u32 {
 
 /// Returns the body of a message that an engine has written, or else all of it.
 fn body(line: &str) -> &str {
-    Envelope::<IgnoredAny, &RawValue>::parse(line).map_or(line, |envelope| envelope.body.get())
+    Envelope::<IgnoredAny, RawJson<'_>>::parse(line).map_or(line, |envelope| envelope.body.get())
 }

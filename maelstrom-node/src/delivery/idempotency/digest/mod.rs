@@ -27,8 +27,7 @@ struct Reader<'j> {
 
 impl Digest {
     pub(crate) fn of(request: &RawPayload<'_>) -> Self {
-        let fields =
-            request.iter().map(|(name, value)| member(name, Reader { json: value.get(), at: 0 }.value(0)));
+        let fields = request.texts().map(|(name, json)| member(name, Reader { json, at: 0 }.value(0)));
         let sum = fields.fold(0, u64::wrapping_add);
 
         Self(hash(b'!', sum, request.kind().as_bytes()))

@@ -1,7 +1,7 @@
 //! [`AwMapDelta`], and the update that it carries.
 
+use maelstrom::driver_api::RawJson;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::value::RawValue;
 
 use crate::gossip::{
     merge::json::unordered_text,
@@ -43,9 +43,9 @@ pub(super) struct Update<K, D> {
 
 /// The parts of an update that every version can read.
 pub(super) struct Outline<'j> {
-    pub(super) key: &'j RawValue,
+    pub(super) key: RawJson<'j>,
     pub(super) dot: Dot,
-    pub(super) delta: &'j RawValue,
+    pub(super) delta: RawJson<'j>,
     pub(super) tally: Option<Tally>,
 }
 
@@ -110,7 +110,7 @@ impl<K, D> AwMapDelta<K, D> {
 
 impl<'j> Outline<'j> {
     /// Reads a delta that has an update and nothing else.
-    pub(super) fn read(json: &'j RawValue) -> Option<Self> {
+    pub(super) fn read(json: RawJson<'j>) -> Option<Self> {
         let ([], (key, dot, delta, tally), ()) = parse::<(NoRemovals, _, ())>(json)?;
         Some(Self { key, dot, delta, tally })
     }

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use maelstrom::driver_api::RawJson;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::{
     AwMap, Leaf,
@@ -130,7 +130,7 @@ where
         if removed.is_empty() { Claim::None } else { Claim::Part(AwMapDelta::new(None, removed)) }
     }
 
-    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+    fn read_foreign(json: RawJson<'_>) -> Foreign<Self::Delta> {
         let Some(Outline { key, dot, delta, .. }) = Outline::read(json) else { return Foreign::opaque() };
         let foreign = read_entry::<K, V>(key, delta);
 

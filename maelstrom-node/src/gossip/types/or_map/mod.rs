@@ -14,8 +14,8 @@ use std::{
     ops::RangeBounds,
 };
 
+use maelstrom::driver_api::RawJson;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
-use serde_json::value::RawValue;
 
 use super::{
     dots::{Dot, DotRange, Dots},
@@ -231,7 +231,7 @@ where
         Claim::whole_if(is_updated || self.dots.held_in(&delta.removed).next().is_some())
     }
 
-    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+    fn read_foreign(json: RawJson<'_>) -> Foreign<Self::Delta> {
         let Some(((key, dot, delta), [])) = parse::<(_, NoRemovals)>(json) else { return Foreign::opaque() };
         let mut foreign = read_entry::<K, V>(key, delta);
 

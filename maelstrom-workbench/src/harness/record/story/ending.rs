@@ -8,8 +8,9 @@ use std::{
     time::Duration,
 };
 
+use maelstrom::driver_api::RawJson;
 use maelstrom_check::__private::CompactSort;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::{
     Telling,
@@ -17,7 +18,7 @@ use super::{
 };
 use crate::{
     base::{
-        envelope::{Envelope, Text},
+        envelope::{Envelope, Text, parse_object},
         history::{Kind, nanos::nanos},
         journal::{Event, EventKind, is_client, message_kind, summary, without_streams},
     },
@@ -273,7 +274,7 @@ fn ending_with(heading: String, mut hops: Vec<&Hop<'_>>, mark: &str) -> Option<E
 
 /// Returns the fields that the sender has given a message, as JSON, if there are any.
 fn fields(line: &str) -> Option<String> {
-    let mut fields = Envelope::<Text<'_>, Map<String, Value>>::parse(line)?.body;
+    let mut fields = parse_object(Envelope::<Text<'_>, RawJson<'_>>::parse(line)?.body.get())?;
     fields.retain(|name, _| !matches!(name.as_str(), "type" | "msg_id" | "in_reply_to"));
 
     let json = Value::Object(fields).to_string();

@@ -8,6 +8,7 @@ use super::Clients;
 use crate::{
     Value,
     base::{
+        envelope::parse_object,
         input::{Writes, check_operation, excerpt, listed},
         keyed::keyed_type,
     },
@@ -139,7 +140,7 @@ impl Clients {
         }
 
         let fields = label.fields.as_deref().unwrap_or("{}");
-        let mut body: Body = serde_json::from_str(fields).map_err(|_| RequestError::NotAnObject)?;
+        let mut body: Body = parse_object(fields).ok_or(RequestError::NotAnObject)?;
         let kind = if keyed_type(&label.kind).is_some() { KEYED } else { &label.kind };
         body.insert("type".to_owned(), kind.into());
         Ok(body)

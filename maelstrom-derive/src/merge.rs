@@ -302,6 +302,10 @@ fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
                 #(#delta::#variants(delta) => #nesting::overwritten::<#types>(::core::option::Option::Some(&self.#names), delta),)*
             }
         }
+
+        fn fields() -> ::std::vec::Vec<::std::string::String> {
+            #nesting::fields_of_struct(&[#((#wire_names, #nesting::fields::<#types>())),*])
+        }
     }
 }
 

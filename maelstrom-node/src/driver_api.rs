@@ -220,8 +220,10 @@ pub mod ignored_signals {
 
 /// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
 pub mod steps {
+    use std::collections::BTreeSet;
+
     use super::notice::{DataName, Notice, Ownership};
-    use crate::node::{context::Context, definition::Node};
+    use crate::node::{context::Context, definition::Node, part::MergeFields};
     pub use crate::{
         base::wire::refuse_reserved_key,
         node::{context::in_next_step, part::UnstartedGossip},
@@ -233,9 +235,21 @@ pub mod steps {
         ctx.runtime().store.raises_version.get()
     }
 
-    /// Notes that a change is refused, because it would erase what only another program knows. A reliable message then stays with its sender.
-    pub fn note_refused_erasure<N: Node>(ctx: &Context<N>) {
-        ctx.runtime().store.has_refused_erasure.set(true);
+    /// Notes that a change of the value with this id is refused, because it would erase what only another program knows. A reliable
+    /// message then stays with its sender.
+    pub fn note_refused_erasure<N: Node>(ctx: &Context<N>, value: u64) {
+        ctx.runtime().store.refused_writes.last.set(Some(value));
+    }
+
+    /// Tells the runtime which of the values whose change has stopped the node before are still unwritable.
+    pub fn confirm_unwritable<N: Node>(ctx: &Context<N>, is_unwritable: &dyn Fn(u64) -> bool) {
+        ctx.runtime().store.refused_writes.confirm(is_unwritable);
+    }
+
+    /// Tells the start which fields the `Merge` structs of this part have, and which other fields have stored deltas.
+    pub fn declare_merge_fields<N: Node>(ctx: &Context<N>, declared: Vec<String>, unknown: BTreeSet<String>) {
+        let fields = MergeFields { part: ctx.any.storage_name().to_owned(), declared, unknown };
+        ctx.any.whole().durable.merge_fields.borrow_mut().push(fields);
     }
 
     /// Notes that the running handler has had an effect.

@@ -52,6 +52,11 @@ pub(crate) enum Dropped {
     SecondReply {
         to: NodeId,
     },
+    /// A handwritten reply answers no open request of its receiver.
+    UnrequestedReply {
+        to: NodeId,
+        request: u64,
+    },
     LongReply {
         to: NodeId,
         cause: String,
@@ -119,6 +124,7 @@ impl Runtime {
             | Dropped::UnsentCall { .. } => self.hint(&Hint::Dropped(dropped)),
 
             Dropped::SecondReply { .. }
+            | Dropped::UnrequestedReply { .. }
             | Dropped::LongReply { .. }
             | Dropped::UnserializableRequest { .. }
             | Dropped::Refused { .. }
@@ -159,6 +165,11 @@ impl fmt::Display for Dropped {
             Self::SecondReply { to } => write!(
                 f,
                 "dropped a second reply to {to}: a request has only one. An `#[rpc]` replies with its return value, so it needs no `ctx.reply`"
+            ),
+            Self::UnrequestedReply { to, request } => write!(
+                f,
+                "a reply to {to} was not sent: its `in_reply_to` is {request}, but the `#[fallback]` has no unanswered request with \
+                 that id from {to}"
             ),
             Self::LongReply { to, cause } => write!(f, "a reply to {to} was not sent: {cause}"),
             Self::ReplyOfOtherNode { called, sender } => write!(

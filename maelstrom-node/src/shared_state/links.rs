@@ -41,6 +41,20 @@ pub(crate) struct Links {
     pub(crate) last_failure: Cell<Option<ErrorCode>>,
 }
 
+/// What a node has done with a reliable message.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Delivery {
+    /// The message is acknowledged.
+    Taken,
+    /// The handler has asked for a retry, so the sender's next batch delivers the message again.
+    Retry,
+    /// Only another program can take the message.
+    Held,
+}
+
+/// Passes a message to the node, with the length of its text and the cursor before it.
+type Deliver<'d> = &'d mut dyn FnMut(&mut RawMessage<'_>, usize, Cursor) -> Delivery;
+
 /// When the batch to each receiver times out.
 #[derive(Default)]
 struct Timeouts {
@@ -93,6 +107,7 @@ impl Runtime {
     /// Takes over what the node's earlier incarnations have stored.
     pub(crate) fn restore_links(&self) -> Result<()> {
         self.links.inbox.replace(Inbox::restore(self.storage()));
+        self.store.refused_writes.watch(Inbox::held_values(self.storage()));
 
         let mut outbox = self.links.outbox.borrow_mut();
         outbox
@@ -139,13 +154,8 @@ impl Runtime {
         count
     }
 
-    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch, and returns
-    /// whether the node has taken it.
-    pub(crate) fn receive_on_link(
-        &self,
-        message: &RawMessage<'_>,
-        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
-    ) {
+    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
+    pub(crate) fn receive_on_link(&self, message: &RawMessage<'_>, handle: Deliver<'_>) {
         if self.identity().is_client(&message.src) {
             return self.refuse_client(message);
         }
@@ -205,13 +215,17 @@ impl Runtime {
         round_trips.entry(receiver.clone()).or_default().depart(batch, self.now() + self.send_delay())
     }
 
-    fn receive_batch(
-        &self,
-        message: &RawMessage<'_>,
-        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
-    ) -> Result<()> {
+    fn receive_batch(&self, message: &RawMessage<'_>, handle: Deliver<'_>) -> Result<()> {
         let (sender, members) = (&message.src, &self.identity().node_ids);
         let batch = Batch::read(&message.body.payload)?;
+
+        let is_unwritable = |value| self.store.refused_writes.is_confirmed(value);
+        if self.links.inbox.borrow_mut().resume_hold(self.storage(), sender, &batch, &is_unwritable) {
+            self.warn(format_args!(
+                "a reliable message from {sender} has stopped this node before, since its change would erase a stored field"
+            ));
+            self.warn_of_hold(sender);
+        }
         if self.links.inbox.borrow().is_held(sender, &batch) {
             return Ok(());
         }
@@ -223,39 +237,51 @@ impl Runtime {
         }
 
         let mut acknowledgement = admission.acknowledgement;
-        let taken = admission.messages.iter().take_while(|body| self.offer(message, **body, handle)).count();
+        for (index, body) in admission.messages.iter().enumerate() {
+            let cursor = admission.cursor_before(index);
 
-        if taken < admission.messages.len() {
-            let rest = admission.messages.len() - taken;
-            acknowledgement =
-                self.links.inbox.borrow_mut().hold(self.storage(), sender, acknowledgement, rest)?;
+            match self.offer(message, *body, cursor, handle) {
+                Delivery::Taken => continue,
+                Delivery::Retry => {}
+                Delivery::Held => {
+                    self.links.inbox.borrow_mut().hold(sender, cursor);
+                    self.warn_of_hold(sender);
+                }
+            }
 
-            // The line before it has the message's own error.
-            self.warn(format_args!(
-                "reliable messages from {sender} wait, because this program can't take the next one: start a program that \
-                 can, or let {sender} call `cancel_reliable`"
-            ));
+            Inbox::rewind(self.storage(), sender, cursor)?;
+            acknowledgement = cursor;
+            break;
         }
 
         self.send_reserved(sender, &acknowledgement);
         Ok(())
     }
 
-    /// Passes a message of a batch to the node. Returns whether the node has taken it.
+    /// Passes a message of a batch to the node.
     fn offer(
         &self,
         batch: &RawMessage<'_>,
         body: RawJson<'_>,
-        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize) -> bool,
-    ) -> bool {
+        cursor: Cursor,
+        handle: Deliver<'_>,
+    ) -> Delivery {
         match unpack(batch, body) {
-            Ok(mut message) => handle(&mut message, body.get().len()),
+            Ok(mut message) => handle(&mut message, body.get().len(), cursor),
             Err(error) => {
                 let (sender, cause) = (batch.src.clone(), error.to_string());
                 self.report_dropped(Dropped::UnreadableReliable { sender, cause });
-                false
+                Delivery::Held
             }
         }
+    }
+
+    /// Logs that a link waits. The previous line of the log has the cause.
+    fn warn_of_hold(&self, sender: &NodeId) {
+        self.warn(format_args!(
+            "reliable messages from {sender} wait, because this program can't take the next one: start a program that \
+             can, or let {sender} call `cancel_reliable`"
+        ));
     }
 
     fn receive_acknowledgement(&self, message: &RawMessage<'_>) -> Result<()> {

@@ -18,6 +18,7 @@ pub(crate) mod links;
 pub(crate) mod log;
 mod multiline;
 pub(crate) mod observed;
+mod open_requests;
 pub(crate) mod output;
 pub(crate) mod payload_check;
 pub(crate) mod pending_calls;
@@ -44,9 +45,9 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use self::{
     backlog::Backlog, cluster_startup::ClusterStartup, embedded::Embedded, held_start::HeldStart,
     hints::Hints, identity::Identity, keys::Keys, links::Links, log::Log, multiline::OpenObject,
-    observed::Observed, output::Output, pending_calls::PendingCalls, sending::Sending, sleep::Sleepers,
-    supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps, transactions::Transactions,
-    waiters::Waiters,
+    observed::Observed, open_requests::OpenRequests, output::Output, pending_calls::PendingCalls,
+    sending::Sending, sleep::Sleepers, supervision::Supervision, tasks::Tasks, time_jumps::TimeJumps,
+    transactions::Transactions, waiters::Waiters,
 };
 pub use self::{backoff::Backoff, sleep::Sleep};
 use crate::{
@@ -85,6 +86,7 @@ pub(crate) struct Runtime {
     pub(crate) transactions: Transactions,
     pub(crate) links: Links,
     pub(crate) keys: Keys,
+    pub(crate) open_requests: OpenRequests,
 
     // For `engine::probes`.
     pub(crate) observed: Observed,
@@ -137,6 +139,7 @@ impl Runtime {
             identity: OnceCell::new(),
             clock: Clock { now: Cell::default(), unix_epoch: Cell::new(options.unix_epoch) },
             time_jumps: TimeJumps::default(),
+            open_requests: OpenRequests::default(),
             rng: RefCell::new(
                 options.secret.map_or_else(|| ChaCha8Rng::seed_from_u64(options.seed), ChaCha8Rng::from_seed),
             ),

@@ -4,6 +4,9 @@
 //! are not checked, since they may speak the protocol by hand.
 //!
 //! Replies need no check of their type, because no runtime acts on that. Their ids are refused when they are serialized.
+//!
+//! A node with a `#[fallback]` may write a reply by hand, which is sent only if it answers an [open request](super::open_requests). Any
+//! other such reply is dropped, but fails no handler: a correct node may answer a request from before its restart.
 
 use std::fmt;
 
@@ -24,15 +27,15 @@ pub(crate) struct PayloadCheck {
 }
 
 impl PayloadCheck {
-    /// Checks the body of a request with this id, or of a one-way message.
+    /// Checks the body of a request with this id, or of a one-way message. Returns the `in_reply_to` of a handwritten reply.
     #[inline(never)]
-    pub(super) fn run(self, body: &[u8], msg_id: Option<u64>) -> serde_json::Result<()> {
+    pub(super) fn run(self, body: &[u8], msg_id: Option<u64>) -> serde_json::Result<Option<u64>> {
         let body = read_body(body)
             .map_err(|error| refusal(format_args!("it is not the body of a message ({error})")))?;
 
         if body.in_reply_to.is_some() {
             return if self.allows_replies {
-                Ok(())
+                Ok(body.in_reply_to)
             } else {
                 Err(refusal("the field `in_reply_to` is reserved"))
             };
@@ -45,7 +48,7 @@ impl PayloadCheck {
         if ["init", BATCH, ACKNOWLEDGEMENT].contains(&kind) || kind.starts_with(REPLICATION_PREFIX) {
             return Err(refusal(format_args!("the type `{kind}` is reserved")));
         }
-        Ok(())
+        Ok(None)
     }
 }
 

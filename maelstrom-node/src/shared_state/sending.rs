@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::{
     Runtime,
+    dropped::Dropped,
     output::{Failure, Ids, MAX_KEPT_BYTES, Output, complete_body},
     payload_check::PayloadCheck,
 };
@@ -31,6 +32,12 @@ impl Runtime {
     /// Applies a check to all further messages and requests of the node's own code.
     pub(crate) fn check_payloads(&self, check: PayloadCheck) {
         self.sending.check.set(Some(check));
+    }
+
+    /// Returns whether handwritten replies are compared with the open requests.
+    #[inline]
+    pub(crate) fn checks_replies(&self) -> bool {
+        self.sending.check.get().is_some_and(|check| check.allows_replies)
     }
 
     /// Sends a one-way message to each receiver.
@@ -99,6 +106,10 @@ impl Runtime {
                 .expect("an error reply can be serialized");
         }
         self.sending.next_msg_id.set(self.sending.next_msg_id.get() + 1);
+
+        if self.checks_replies() {
+            self.open_requests.remove(to, in_reply_to);
+        }
     }
 
     /// Returns the error that is sent in place of the reply.
@@ -131,8 +142,11 @@ impl Runtime {
         self.with_buffer(|text| {
             payload(text)?;
             complete_body(text, prefix, ids)?;
-            if let Some(check) = check {
-                check.run(text, ids.msg_id)?;
+            if let Some(check) = check
+                && let Some(request) = check.run(text, ids.msg_id)?
+            {
+                self.write_handwritten_reply(from, to, request, text);
+                return Ok(());
             }
 
             // The sender of a request exists.
@@ -140,6 +154,23 @@ impl Runtime {
             delayed.unwrap_or(&self.output).borrow_mut().write(from, to, text, self.input.line.get());
             Ok(())
         })
+    }
+
+    /// Sends a body with this `in_reply_to` to each receiver that waits for it.
+    #[inline(never)]
+    fn write_handwritten_reply(&self, from: &NodeId, to: &[NodeId], request: u64, body: &[u8]) {
+        for receiver in to {
+            if self.open_requests.remove(receiver, request) {
+                self.output.borrow_mut().write(
+                    from,
+                    std::slice::from_ref(receiver),
+                    body,
+                    self.input.line.get(),
+                );
+            } else {
+                self.report_dropped(Dropped::UnrequestedReply { to: receiver.clone(), request });
+            }
+        }
     }
 
     /// Returns the text of a payload that is sent later.

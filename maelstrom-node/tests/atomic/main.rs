@@ -5,6 +5,7 @@
 mod awaits;
 mod effects;
 mod fingerprints;
+mod handwritten_replies;
 mod parts;
 mod replies;
 mod support;
@@ -12,3 +13,4 @@ mod timers;
 mod twin;
 mod undelivered;
 mod waiters;
+mod wall_clock;

@@ -252,5 +252,34 @@ fn a_map_that_is_renamed_while_it_is_empty_is_refused_once_it_has_data() {
     let renamed = Machine::started::<Purchases>(&empty).disk;
 
     assert!(refusal::<Purchases>(&changed::<Orders>(&renamed)).contains("the field `orders`, and begins"));
-    assert!(refusal::<Orders>(&changed::<Purchases>(&renamed)).contains("the field `purchases`, and begins"));
+
+    // The rollback is allowed, and the second upgrade is refused like a first one.
+    let rolled_back = changed::<Orders>(&changed::<Purchases>(&renamed));
+    assert!(
+        refusal::<Purchases>(&rolled_back).contains("the field `orders`, and begins the field `purchases`")
+    );
+}
+
+type Map = DurableMap<u8, u8>;
+
+program!(AWithMap { a: Set, coupons: Map }, insert, durable(a, coupons));
+program!(BothWithMap { b: Set, a: Set, coupons: Map }, insert, durable(a, b, coupons));
+
+#[test]
+fn dropping_an_empty_map_while_adding_a_field_can_be_rolled_back() {
+    let mut disk = data_of::<AWithMap>();
+
+    for _ in 0..2 {
+        disk = changed::<AWithMap>(&changed::<Both>(&disk));
+    }
+    assert_eq!(*Machine::started::<Both>(&disk).node::<Both>().b, [7].into());
+}
+
+#[test]
+fn a_map_that_has_come_back_beside_its_replacement_can_be_dropped_later() {
+    let mut machine = Machine::started::<BothWithMap>(&changed::<Both>(&data_of::<AWithMap>()));
+    assert!(machine.disk.part("$durable/replaced").is_empty());
+
+    machine.disk.apply(&r#"[["put","$map/\"coupons\"/1",1]]"#.parse().unwrap());
+    assert_eq!(*Machine::started::<Both>(&machine.disk).node::<Both>().b, [7].into());
 }

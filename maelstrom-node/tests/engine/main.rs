@@ -26,6 +26,7 @@ mod parts;
 mod properties;
 mod reliable;
 mod reliable_backups;
+mod reliable_retries;
 mod reliable_upgrades;
 mod reply_addresses;
 mod reply_callbacks;

@@ -266,16 +266,23 @@ fn a_reliable_message_that_would_erase_is_neither_acknowledged_nor_half_stored()
     let mut stored = Snapshot::default();
     stored.apply(&pair.new.writes());
 
-    let mut engine = Engine::<Receiver>::new((), EngineOptions::new(0).stored(stored));
     let mut output = Output::default();
     let init = json!({"type": "init", "msg_id": 1, "node_id": "n2", "node_ids": NODES});
     let batch = json!({"type": "$reliable", "stream": 1, "first": 0, "messages": [{"type": "reset"}]});
 
-    for (src, body) in [("c1", init), ("n1", batch)] {
-        engine.receive_str(ms(0), &json!({"src": src, "dest": "n2", "body": body}).to_string());
-        engine.take_output(&mut output);
-    }
+    // Only the first delivery stops the node.
+    for is_first_start in [true, false, false] {
+        let mut engine = Engine::<Receiver>::new((), EngineOptions::new(0).stored(stored.clone()));
 
-    assert!(matches!(engine.outcome(), Some(Err(_))));
-    assert_eq!((output.writes.to_string(), output.messages().count()), ("[]".to_owned(), 0));
+        for (src, body) in [("c1", &init), ("n1", &batch)] {
+            engine.receive_str(ms(0), &json!({"src": src, "dest": "n2", "body": body}).to_string());
+            engine.take_output(&mut output);
+            stored.apply(&output.writes);
+        }
+
+        assert_eq!(engine.outcome().is_some(), is_first_start);
+        assert!(output.messages().all(|(_, line)| !line.contains("$reliable_ack")));
+        assert!(stored.log().is_empty());
+    }
+    assert_eq!(stored.part("$reliable/held").keys().collect::<Vec<_>>(), ["n1"]);
 }

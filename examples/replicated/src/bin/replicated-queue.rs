@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 const LEASE: Duration = Duration::from_secs(2);
 const MAX_ATTEMPTS: u32 = 3;
 const PAGE_SIZE: usize = 1_000;
+/// An earlier time is a delay, or has the wrong unit.
+const YEAR_2000_UNIX_MS: u64 = 946_684_800_000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Job {
@@ -33,7 +35,11 @@ struct Queue {
 #[maelstrom::node(atomic, durable(ready, hidden, dead, timers(on_due = show), last_id))]
 impl Queue {
     #[rpc(reply(id))]
-    fn enqueue(&mut self, payload: String, at_unix_ms: Option<u64>) -> u64 {
+    fn enqueue(&mut self, payload: String, at_unix_ms: Option<u64>) -> Result<u64> {
+        if at_unix_ms.is_some_and(|time| (1..YEAR_2000_UNIX_MS).contains(&time)) {
+            return Err(Error::malformed_request("`at_unix_ms` has to be a Unix time in milliseconds"));
+        }
+
         *self.last_id += 1;
         let job = Job { id: *self.last_id, payload, attempts: 0 };
 
@@ -43,7 +49,7 @@ impl Queue {
         } else {
             self.ready.insert(job.id, job);
         }
-        *self.last_id
+        Ok(*self.last_id)
     }
 
     /// Waits for at most one lease, so that workers that have left cost a job only one attempt.

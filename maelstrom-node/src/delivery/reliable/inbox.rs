@@ -2,10 +2,12 @@
 //!
 //! A reliable handler can't be `async`. Either its message would be acknowledged before its work is stored, or the code
 //! before an `.await` would run again after a crash. A message counts as handled even if its handler fails, because
-//! retrying it could block the link forever.
+//! retrying it could block the link forever. The exception is error 11, which asks for a retry: the cursor stays before the message,
+//! so its sender keeps it and all later ones, and sends them again after its usual timeout.
 //!
-//! A message that reaches no handler is *held*: the cursor stays before it, so its sender keeps it and all later ones. Only another
-//! program could take it, so it is not tried again before the next start.
+//! The cursor also stays before a message that only another program could take. Such a message is *held*, which means that it is not
+//! tried again before the next start. If its refused write has stopped the node, the hold is stored, and outlasts each start of a
+//! program that would refuse that write too.
 
 use std::{
     collections::BTreeMap,
@@ -22,6 +24,8 @@ use crate::base::wire::RawJson;
 const CURSORS: &str = "$reliable/from";
 /// The cursors of a sender's replaced streams are the log of a part below this one.
 const REPLACED: &str = "$reliable/replaced";
+/// The part that maps a sender to its stored hold: the stream and the number of the message, and the id of the unwritable value.
+const HELD: &str = "$reliable/held";
 
 /// The maximum length of the names of all senders, beyond which only those in the node's `init` are added.
 const MAX_NAMES_BYTES: usize = 1 << 20;
@@ -76,19 +80,49 @@ impl Inbox {
         self.position_of_held(sender, batch) == Some(0)
     }
 
-    /// Takes back the last `count` messages that were admitted. Returns the acknowledgement that replaces the `admitted` one.
-    pub(crate) fn hold(
+    /// Moves a sender's cursor back to an admitted message that the node has not taken.
+    pub(crate) fn rewind(storage: Storage<'_>, sender: &NodeId, cursor: Cursor) -> Result<()> {
+        storage.part(CURSORS).put(sender, &cursor.to_stored())
+    }
+
+    /// Holds the message at a cursor until the next start.
+    pub(crate) fn hold(&mut self, sender: &NodeId, cursor: Cursor) {
+        self.held.insert(sender.clone(), cursor);
+    }
+
+    /// Stores a hold of the message at a cursor, whose handler may not change the value with this id.
+    pub(crate) fn store_hold(storage: Storage<'_>, sender: &NodeId, cursor: Cursor, value: u64) {
+        storage.part(HELD).put(sender, &[cursor.stream, cursor.next, value]).expect("numbers are JSON");
+    }
+
+    /// Returns the ids of the values that the stored holds wait for.
+    pub(crate) fn held_values(storage: Storage<'_>) -> impl Iterator<Item = u64> {
+        let senders = storage.part(HELD).keys().into_iter();
+        senders.filter_map(move |sender| stored_hold(storage, &sender)).map(|(_, value)| value)
+    }
+
+    /// Applies or removes the stored hold of a batch's stream. Returns whether a message is held now that was not before.
+    pub(crate) fn resume_hold(
         &mut self,
         storage: Storage<'_>,
         sender: &NodeId,
-        admitted: Cursor,
-        count: usize,
-    ) -> Result<Cursor> {
-        let cursor = Cursor { next: admitted.next - count as u64, ..admitted };
+        batch: &Batch<'_>,
+        is_unwritable: &dyn Fn(u64) -> bool,
+    ) -> bool {
+        let hold = stored_hold(storage, sender).filter(|(held, _)| held.stream == batch.stream);
+        let Some((cursor, value)) = hold else { return false };
 
-        storage.part(CURSORS).put(sender, &cursor.to_stored())?;
-        self.held.insert(sender.clone(), cursor);
-        Ok(cursor)
+        // A batch begins after the message once its sender has cancelled it.
+        if batch.first > cursor.next || !is_unwritable(value) {
+            storage.part(HELD).remove(sender);
+            return false;
+        }
+
+        let is_new = self.position_of_held(sender, batch).is_none();
+        if is_new {
+            self.hold(sender, cursor);
+        }
+        is_new
     }
 
     /// Hashes what is not in the storage. Usually that is nothing.
@@ -201,6 +235,12 @@ impl Inbox {
 }
 
 impl Admission<'_> {
+    /// Returns the cursor before the message with this index.
+    pub(crate) fn cursor_before(&self, index: usize) -> Cursor {
+        let Cursor { stream, next } = self.acknowledgement;
+        Cursor { stream, next: next - (self.messages.len() - index) as u64 }
+    }
+
     fn nothing(acknowledgement: Cursor) -> Self {
         Self { messages: Vec::new(), acknowledgement, doubt: None }
     }
@@ -242,6 +282,11 @@ fn pass<'m>(storage: Storage<'_>, sender: &NodeId, batch: Batch<'m>, next: u64) 
     let handled = usize::try_from(next.saturating_sub(batch.first)).unwrap_or(usize::MAX);
     let messages = batch.messages.into_iter().skip(handled).collect();
     Ok(Admission { messages, acknowledgement, doubt })
+}
+
+fn stored_hold(storage: Storage<'_>, sender: &str) -> Option<(Cursor, u64)> {
+    let [stream, next, value] = storage.part(HELD).get(sender).ok()??;
+    Some((Cursor { stream, next }, value))
 }
 
 fn replaced_part(sender: &str) -> String {

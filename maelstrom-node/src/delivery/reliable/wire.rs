@@ -28,7 +28,8 @@
 //! - For any other stream it handles nothing, since the batch may be a late one of an earlier incarnation of the sender.
 //!
 //! It stops before a message that its program can't take, and answers with that message's number. Until its next start, it answers no
-//! batch whose `first` is that number. So the sender treats it like a node that is down.
+//! batch whose `first` is that number. So the sender treats it like a node that is down. It also stops before a message whose handler
+//! returns error 11, but offers that message to the handler again with the next batch.
 //!
 //! It logs when it has no record of the message before `first`, and when a stream may be one that it has forgotten.
 //!

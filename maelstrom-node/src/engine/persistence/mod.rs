@@ -30,20 +30,23 @@ use self::saving::Checkpoint;
 use crate::{
     base::{
         error::{Error, Result},
-        wire::RawMessage,
+        wire::{NodeId, RawMessage},
     },
-    delivery::idempotency::KEYED,
+    delivery::{idempotency::KEYED, reliable::Cursor},
     engine::{any_engine::AnyEngine, hosting, probes},
     node::{
         any_node::{AnyEvent, AnyNode, UnstartedNode},
         atomic::{self, Access},
         context::{AnyContext, Shared},
-        durable::{DueTimer, FoundFields, Watch, complete_indexes, release_start, version::Conversion},
+        durable::{
+            DueTimer, FoundFields, WallClockScope, Watch, complete_indexes, release_start,
+            version::Conversion,
+        },
         part::{self, KeptParts, Messages, Started},
     },
     shared_state::{
-        Runtime, held_start::resume_unfinished_start, links::Links, payload_check::PayloadCheck,
-        tasks::BoxFuture,
+        Runtime, held_start::resume_unfinished_start, links::Links, observed::notice::Notice,
+        payload_check::PayloadCheck, tasks::BoxFuture,
     },
     storage::Owner,
 };
@@ -56,6 +59,14 @@ pub(super) struct Persistence {
     checkpoint: Checkpoint,
     /// Whether the last durable timer has left no room in its step.
     have_timers_filled_step: bool,
+    /// The sender and the place of the reliable message that is held if a refused write stops the node in this step.
+    message_to_hold: Option<(NodeId, Cursor)>,
+}
+
+/// What the thread knows while it runs a step.
+pub(super) struct Step {
+    watch: Watch,
+    _wall_clock: Option<WallClockScope>,
 }
 
 impl Persistence {
@@ -74,6 +85,7 @@ impl Persistence {
             has_fields: messages.is_atomic || messages.has_durable_anywhere(),
             checkpoint: Checkpoint::default(),
             have_timers_filled_step: false,
+            message_to_hold: None,
         }
     }
 }
@@ -81,10 +93,13 @@ impl Persistence {
 // A step.
 
 #[inline]
-pub(super) fn begin_step(engine: &mut AnyEngine) -> Watch {
+pub(super) fn begin_step(engine: &mut AnyEngine) -> Step {
     let watch = Watch::begin();
     engine.move_checkpoint();
-    watch
+
+    let wall_clock =
+        engine.persistence.has_fields.then(|| WallClockScope::enter(engine.runtime().unix_time()));
+    Step { watch, _wall_clock: wall_clock }
 }
 
 /// Handles a request with an idempotency key, or a packet of reliable messages. Returns whether the message is one of these.
@@ -105,7 +120,8 @@ fn handle_reliable(engine: &mut AnyEngine, packet: &RawMessage<'_>) {
     hosting::begin_other_work(engine);
 
     let runtime = Rc::clone(&engine.shared.runtime);
-    runtime.receive_on_link(packet, &mut |message, bytes| engine.offer_reliable(message, bytes));
+    runtime
+        .receive_on_link(packet, &mut |message, bytes, cursor| engine.offer_reliable(message, bytes, cursor));
 }
 
 #[inline]
@@ -167,12 +183,15 @@ pub(super) fn send_batches(engine: &AnyEngine) {
 }
 
 #[inline]
-pub(super) fn end_step(engine: &mut AnyEngine, watch: &Watch) {
-    if engine.persistence.has_fields || !watch.is_empty() || engine.runtime().store.has_refused_erasure.get()
-    {
+pub(super) fn end_step(engine: &mut AnyEngine, Step { watch, .. }: &Step) {
+    if engine.persistence.has_fields || !watch.is_empty() || engine.has_refused_write() {
         engine.save_or_stop(watch);
     }
     engine.runtime().settle_refusal();
+
+    if engine.runtime().store.refused_writes.last.take().is_some() {
+        engine.runtime().notify(Notice::NewerData);
+    }
 }
 
 /// Saves what a test has changed in a durable field since the last step.

@@ -42,6 +42,7 @@ impl AnyEngine {
         let lines = runtime.output.borrow().lines.len();
 
         self.persistence.checkpoint = Checkpoint { lines, next_record: runtime.store.next_record() };
+        self.persistence.message_to_hold = None;
         runtime.transactions.step_size.begin_step(runtime.store.next_record());
     }
 
@@ -61,6 +62,7 @@ impl AnyEngine {
 
         self.stop(Err(error.clone()));
         self.discard_step(&error);
+        self.hold_stopping_message();
     }
 
     fn save(&mut self, watch: &Watch) -> Result<()> {

@@ -158,6 +158,7 @@ impl AnyEngine {
         }
         runtime.links.hash_pending(now, &mut hasher);
         runtime.keys.hash_pending(&mut hasher);
+        runtime.open_requests.hash_pending(&mut hasher);
         runtime.waiters.hash_pending(&mut hasher);
         self.shared.whole.durable.schedule.hash_pending(runtime, now, &mut hasher);
         self.shared.whole.durable.schedule.hash_round(&mut hasher);
@@ -193,6 +194,7 @@ impl AnyEngine {
         write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
         runtime.links.hash_pending(runtime.now(), &mut hasher.0);
         runtime.keys.hash_pending(&mut hasher.0);
+        runtime.open_requests.hash_pending(&mut hasher.0);
         runtime.waiters.hash_pending(&mut hasher.0);
         self.shared.whole.durable.schedule.hash_pending(runtime, runtime.now(), &mut hasher.0);
         self.shared.whole.durable.schedule.hash_round(&mut hasher.0);

@@ -83,6 +83,9 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// - add a `Gossip` field, a field of a `Merge` struct, an enum variant, or an optional field of a value;
 /// - rename a `Gossip` field with `rename = "old"`, or a field of a `Merge` struct with `#[merge(rename = "old")]`.
 ///
+/// With `durable`, a start is refused if it lacks a field of a `Merge` struct that has stored changes, and also adds a field or raises a
+/// `version`. That catches a forgotten `rename`. So drop such a field in a release that adds nothing.
+///
 /// Old nodes don't see the new fields of a value. They do not see a change that uses a new variant, and keep the previous value. When
 /// they remove a key from a map, that also removes the data under the key that they cannot read. Changing the type of a value is never
 /// compatible.
@@ -280,10 +283,10 @@ impl<T: 'static> Gossip<T> {
 impl<T, G: Deref<Target = Gossiper>> Whole<'_, T, G> {
     /// Panics if a change would erase what another program has written. Only a conversion may do that.
     fn refuse_erasure(&self, delta: &Delta) {
-        if let Some(member) = self.gossiper.memory.state.store.erased_member(delta)
+        if let Some((write, member)) = self.gossiper.memory.state.store.erased_member(delta)
             && !is_converting(self.ctx)
         {
-            note_refused_erasure(self.ctx);
+            note_refused_erasure(self.ctx, write.0);
             panic!(
                 "a change of the gossiped field `{}` would erase `{member}`, which this program does not know: run the program \
                  that has written it, or give the type that member",

@@ -17,14 +17,14 @@ use maelstrom::{Context, Result, driver_api::steps};
 use self::{
     disk::Disk,
     log::{Entry, Log, Position},
-    replicated::{Decoded, Replicated},
+    replicated::{Decoded, Replicated, WriteId},
     store::{Merged, Store},
 };
 use crate::gossip::{
     Replica,
     field::options::Options,
     gossiper::Gossiper,
-    merge::delta::{Delta, stable_hash},
+    merge::delta::{Delta, Fidelity, stable_hash},
     repair::snapshot::Snapshot,
 };
 
@@ -88,9 +88,15 @@ impl State {
         }
 
         let (disk, loaded) = Disk::open(ctx.storage())?;
+        let mut unknown_fields = BTreeSet::new();
+
         for delta in &loaded {
-            state.merge_or_keep(ctx, delta);
+            if state.merge_or_keep(ctx, delta).fidelity == Fidelity::Lossy {
+                unknown_fields.extend(state.store.view().read_foreign(delta).unknown_field);
+            }
         }
+        steps::declare_merge_fields(ctx, state.store.view().fields(), unknown_fields);
+
         if !loaded.is_empty() {
             state.log.skip_loaded_state();
         }
@@ -161,10 +167,15 @@ impl State {
     }
 
     fn merge_or_keep(&mut self, ctx: &Context<Gossiper>, delta: &Delta) -> Merged {
-        self.store.merge(delta, self.owner.changes()).unwrap_or_else(|error| {
+        let merged = self.store.merge(delta, self.owner.changes()).unwrap_or_else(|error| {
             self.owner.complain(ctx, &error);
             self.store.keep(delta)
-        })
+        });
+
+        if merged.fidelity == Fidelity::Lossy {
+            steps::confirm_unwritable(ctx, &|id| self.store.is_partial_write(WriteId(id)));
+        }
+        merged
     }
 
     fn record(&mut self, ctx: &Context<Gossiper>, delta: Delta, merged: Merged, source: Option<&Replica>) {

@@ -18,8 +18,8 @@ use crate::gossip::{
 pub(crate) type Decoded = Box<dyn Any>;
 
 /// Identifies a write to a leaf within the whole state.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct WriteId(u64);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct WriteId(pub(crate) u64);
 
 impl WriteId {
     pub(crate) fn new(path: &Path, id_in_leaf: u64) -> Self {
@@ -43,6 +43,9 @@ pub(crate) trait Replicated: Any {
 
     /// Returns the writes that a delta would replace.
     fn overwritten(&self, delta: &Delta) -> Vec<WriteId>;
+
+    /// Returns the stored names of the fields of the derived structs in its type.
+    fn fields(&self) -> Vec<String>;
 
     fn to_deltas(&self) -> Vec<Delta>;
 
@@ -85,6 +88,10 @@ impl<T: Merge> Replicated for T {
             .into_iter()
             .map(|id_in_leaf| WriteId::new(&path, id_in_leaf))
             .collect()
+    }
+
+    fn fields(&self) -> Vec<String> {
+        nesting::fields::<T>()
     }
 
     fn to_deltas(&self) -> Vec<Delta> {

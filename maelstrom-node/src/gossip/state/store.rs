@@ -108,14 +108,19 @@ impl Store {
         Merged { is_new: self.keep_foreign(delta), is_visible: false, fidelity: Fidelity::Lossy }
     }
 
-    /// Returns a member that the node does not see, if a delta would replace the value that has it.
-    pub(crate) fn erased_member(&self, delta: &Delta) -> Option<&str> {
+    /// Returns a write that a delta would replace, with a field of its value that the node does not see.
+    pub(crate) fn erased_member(&self, delta: &Delta) -> Option<(WriteId, &str)> {
         if self.partial_writes.is_empty() {
             return None;
         }
 
         let overwritten = self.view.overwritten(delta);
-        overwritten.iter().find_map(|write| self.partial_writes.get(write)).map(String::as_str)
+        overwritten.into_iter().find_map(|write| Some((write, self.partial_writes.get(&write)?.as_str())))
+    }
+
+    /// Returns whether the node sees only a part of this write.
+    pub(crate) fn is_partial_write(&self, write: WriteId) -> bool {
+        self.partial_writes.contains_key(&write)
     }
 
     /// Returns all that the replica has, and drops the originals that are superseded.
@@ -173,7 +178,7 @@ impl Store {
 
     /// Keeps a delta that is not fully understood. Returns whether it is new.
     fn keep_foreign(&mut self, delta: &Delta) -> bool {
-        let Foreign { path, sealed, partial_write } = self.view.read_foreign(delta);
+        let Foreign { path, sealed, partial_write, .. } = self.view.read_foreign(delta);
         self.partial_writes.extend(partial_write.map(|(id, member)| (WriteId::new(&path, id), member)));
 
         let Some((sealed, copy)) = sealed else { return self.verbatim.insert(delta.clone()) };

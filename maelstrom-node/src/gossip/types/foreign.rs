@@ -25,12 +25,14 @@ pub struct Foreign<D> {
     pub(crate) sealed: Option<D>,
     /// The [`leaf_id`] of its write, and a member of the value that this version does not read, if there is one.
     pub(crate) partial_write: Option<(u64, String)>,
+    /// The field of a derived struct that it changes, as `outer.inner`, if this version lacks that field.
+    pub(crate) unknown_field: Option<String>,
 }
 
 impl<D> Foreign<D> {
     /// Returns that nothing can be told.
     pub fn opaque() -> Self {
-        Self { path: Path::new(), sealed: None, partial_write: None }
+        Self { path: Path::new(), sealed: None, partial_write: None, unknown_field: None }
     }
 
     /// Reads the delta of a struct. `read` gets the name and the delta of the field, and returns `None` for an unknown one.
@@ -40,16 +42,23 @@ impl<D> Foreign<D> {
             return Self::opaque();
         };
 
-        read(&field, delta).unwrap_or_else(Self::opaque).under(&field)
+        let Some(inner) = read(&field, delta) else {
+            return Self { unknown_field: Some(field.clone()), ..Self::opaque() }.under(&field);
+        };
+
+        let unknown_field = inner.unknown_field.map(|name| format!("{field}.{name}"));
+        Self { unknown_field, ..inner }.under(&field)
     }
 
     /// Returns the same for the value that contains this one.
-    pub fn map<E>(self, wrap: impl FnOnce(D) -> E) -> Foreign<E> {
-        Foreign { path: self.path, sealed: self.sealed.map(wrap), partial_write: self.partial_write }
+    pub fn map<E>(mut self, wrap: impl FnOnce(D) -> E) -> Foreign<E> {
+        let sealed = self.sealed.take().map(wrap);
+        self.sealed_as(sealed)
     }
 
     pub(super) fn sealed_as<E>(self, sealed: Option<E>) -> Foreign<E> {
-        Foreign { path: self.path, sealed, partial_write: self.partial_write }
+        let Self { path, partial_write, unknown_field, .. } = self;
+        Foreign { path, sealed, partial_write, unknown_field }
     }
 
     fn under(mut self, key: &impl Serialize) -> Self {

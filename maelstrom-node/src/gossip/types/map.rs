@@ -80,6 +80,10 @@ where
     fn overwritten(&self, (key, delta): &Self::Delta) -> Vec<u64> {
         nesting::overwritten(self.get(key), delta)
     }
+
+    fn fields() -> Vec<String> {
+        nesting::fields::<V>()
+    }
 }
 
 impl<'e, K, V> Edit<'e, BTreeMap<K, V>>

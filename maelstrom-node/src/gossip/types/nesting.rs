@@ -26,6 +26,7 @@ pub struct Nesting<T: Merge> {
     claim: fn(&T, &mut T::Delta) -> Claim<T::Delta>,
     read_foreign: fn(RawJson<'_>) -> Foreign<T::Delta>,
     overwritten: fn(&T, &T::Delta) -> Vec<u64>,
+    fields: fn() -> Vec<String>,
 }
 
 /// A type that the maps can look into.
@@ -52,6 +53,11 @@ pub trait Nested {
 
     /// Returns the ids of the writes that a delta would replace in its leaf.
     fn overwritten(&self, _delta: &Self::Delta) -> Vec<u64> {
+        Vec::new()
+    }
+
+    /// Returns the stored names of the fields of all derived structs within this type, as `outer.inner`.
+    fn fields() -> Vec<String> {
         Vec::new()
     }
 }
@@ -92,6 +98,7 @@ impl<T: Merge> Nesting<T> {
         claim: |value, delta| Claim::whole_if(value.deltas().any(|earlier| supersedes::<T>(delta, earlier))),
         read_foreign: read_leaf::<T::Delta>,
         overwritten: overwritten_in_leaf,
+        fields: Vec::new,
     };
 }
 
@@ -146,6 +153,7 @@ pub const fn of<T: Merge + Nested<Delta = <T as Merge>::Delta>>() -> Nesting<T> 
         claim: T::claim,
         read_foreign: T::read_foreign,
         overwritten: T::overwritten,
+        fields: T::fields,
     }
 }
 
@@ -177,6 +185,22 @@ pub fn read_foreign<T: Merge>(json: RawJson<'_>) -> Foreign<T::Delta> {
 /// Is [`Nested::overwritten`] for any type, and for a value that may be missing.
 pub fn overwritten<T: Merge>(value: Option<&T>, delta: &T::Delta) -> Vec<u64> {
     value.map_or_else(Vec::new, |value| (T::NESTING.overwritten)(value, delta))
+}
+
+/// Is [`Nested::fields`] for any type.
+pub fn fields<T: Merge>() -> Vec<String> {
+    (T::NESTING.fields)()
+}
+
+/// Is [`Nested::fields`] for a struct, given the name of each field and the fields within it.
+pub fn fields_of_struct(fields: &[(&str, Vec<String>)]) -> Vec<String> {
+    let mut names = Vec::new();
+
+    for (name, within) in fields {
+        names.push((*name).to_owned());
+        names.extend(within.iter().map(|inner| format!("{name}.{inner}")));
+    }
+    names
 }
 
 /// Returns a field, a key or an element as a step of a path.

@@ -22,5 +22,5 @@ pub(crate) use self::{
     deferred::Deferred,
     stretches::Stretches,
     ticket::{NodeAccess, Ticket},
-    transaction::{Access, MAX_ROUNDS_OF_CALLBACKS, run},
+    transaction::{Access, MAX_ROUNDS_OF_CALLBACKS, or_stop, run},
 };

@@ -299,12 +299,14 @@ fn report(runtime: &Runtime, doing: &str, text: &str) -> Error {
     runtime.report(Failure::new(doing, text))
 }
 
-/// Stops the node at the end of the step, unless `work` makes the fields and the storage equal.
-fn or_stop(runtime: &Runtime, work: impl FnOnce() -> Result<()>) {
+/// Stops the node at the end of the step, unless `work` makes the fields and the storage equal. Returns whether it has.
+pub(crate) fn or_stop(runtime: &Runtime, work: impl FnOnce() -> Result<()>) -> bool {
     let outcome = catch_unwind(AssertUnwindSafe(work));
+    let Err(error) = outcome.unwrap_or_else(|panic| Err(runtime.report_panic(SAVING, panic))) else {
+        return true;
+    };
 
-    if let Err(error) = outcome.unwrap_or_else(|panic| Err(runtime.report_panic(SAVING, panic))) {
-        let fatal = &runtime.transactions.fatal;
-        fatal.set(fatal.take().or(Some(error)));
-    }
+    let fatal = &runtime.transactions.fatal;
+    fatal.set(fatal.take().or(Some(error)));
+    false
 }

@@ -100,7 +100,8 @@ impl<N: Node> Context<N> {
     /// An [`atomic`](crate::annotations::block::node::atomic) or replicated node refuses a payload with a `msg_id` or an `in_reply_to`, and the
     /// types `init`, `$reliable`, `$reliable_ack` and `$replicated.…`. Nothing is sent then, an atomic handler is undone, and a test fails.
     /// There is one exception: if the node has a `#[fallback]`, any of its handlers may send a payload with a number in `in_reply_to`, as a
-    /// handwritten reply.
+    /// handwritten reply. That reply is sent only if the fallback has received the request from `to` since the node's start, and the request is
+    /// still unanswered. Otherwise it is dropped and logged.
     pub fn send<T: Serialize + ?Sized>(&self, to: impl Into<NodeId>, payload: &T) {
         self.runtime().send(&[to.into()], "", payload);
     }

@@ -6,12 +6,15 @@
 //! A start *abandons* that data if it does not read it either. **It is refused if it also begins a field or a version,** because that is how
 //! a forgotten `rename` looks, or the program of another service. A rollback begins neither. Nor does it begin a part, which counts
 //! against the data of another part. The catalogs change only at the end of a start, so a field is still new after a refusal.
+//!
+//! The fields of a `Merge` struct in a durable gossiped field count like durable fields.
 
 use std::collections::BTreeSet;
 
 use super::{
     Registry,
     catalog::{CATALOGS, Catalog, Shape},
+    replaced_maps,
     version::{program_versions, storages},
 };
 use crate::{
@@ -57,7 +60,7 @@ impl FoundFields {
 
     /// Updates the catalogs, once the node and all its parts have started.
     pub(crate) fn settle(
-        self,
+        mut self,
         node: &Messages,
         new_version: Option<u32>,
         registry: &Registry,
@@ -67,7 +70,10 @@ impl FoundFields {
         let ownerless_parts = self.parts.ownerless(node, runtime);
         let fields = registry.field_names();
 
-        let new_field = fields.iter().find(|name| !self.has(name)).map(DataName::to_string);
+        self.part_list.merge_fields = registry.merge_fields.take();
+
+        let new_fields: Vec<_> = fields.iter().filter(|name| !self.has(name)).collect();
+        let new_field = new_fields.first().map(ToString::to_string);
         let begun = new_field.or(new_version.map(|version| format!("version {version}")));
         self.refuse_abandoned(begun.as_deref(), &unread, &ownerless_parts, registry, runtime)?;
 
@@ -84,9 +90,10 @@ impl FoundFields {
             if let Some(before) = self.catalog_of(part) {
                 mark_moved(registry, runtime, before, &mut catalog);
 
-                // Otherwise the two names of a forgotten `rename` would both be known, and could take turns during an upgrade.
-                let is_unread = |map: &FieldData| begun.is_some() && unread.contains(map);
-                empty_maps(before).filter(is_unread).for_each(|map| _ = catalog.names.remove(&map.name));
+                let is_dropped =
+                    |map: &FieldData| unread.contains(map) && registry.shape_of(part, &map.name).is_none();
+                let dropped = empty_maps(before).filter(is_dropped).map(|map| map.name);
+                replaced_maps::update(part, dropped, &new_fields, registry, &runtime.store)?;
             }
 
             mark_listed(registry, &mut catalog);
@@ -125,15 +132,28 @@ impl FoundFields {
         let field = unread.iter().find(is_abandoned).map(|it| DataName::new(&it.part, Some(&it.name)));
         let part = ownerless_parts.iter().find(was_in_use).map(|part| DataName::new(part, None));
 
-        let begun = begun.map(str::to_owned).or(new_gossip);
-        let Some((abandoned, begun)) = field.zip(begun.clone()).or(part.zip(begun.or(new_part(false))))
-        else {
+        let replaced = unread.iter().filter(is_abandoned).find_map(|map| {
+            let replacement = replaced_maps::replacement_of(map, registry, &runtime.store)?;
+            Some((DataName::new(&map.part, Some(&map.name)), replacement.to_string()))
+        });
+
+        let new_merge_field = self.part_list.new_merge_field().map(merge_field_name);
+        let begun = begun.map(str::to_owned).or(new_gossip).or(new_merge_field);
+
+        let of_part = part.zip(begun.clone().or(new_part(false)));
+        if let Some((abandoned, begun)) = field.zip(begun.clone()).or(replaced).or(of_part) {
+            return Err(refusal(&abandoned.to_string(), &begun, &abandoned.remedy()));
+        }
+
+        let Some(((part, field), begun)) = self.part_list.abandoned_merge_field().zip(begun) else {
             return Ok(());
         };
-        Err(Error::crash(format_args!(
-            "this program abandons the stored data of {abandoned}, and begins {begun}. {}",
-            abandoned.remedy()
-        )))
+        let remedy = format!(
+            "If you have renamed it, write `#[merge(rename = {:?})]` on the new field. To drop it, first release a program that \
+             drops it and adds nothing",
+            field.rsplit_once('.').map_or(field, |(_, name)| name)
+        );
+        Err(refusal(&merge_field_name((part, field)), &begun, &remedy))
     }
 
     fn catalog_of(&self, part: &str) -> Option<&Catalog> {
@@ -180,6 +200,16 @@ impl FoundFields {
             }
         }
     }
+}
+
+fn refusal(abandoned: &str, begun: &str, remedy: &str) -> Error {
+    Error::crash(format_args!(
+        "this program abandons the stored data of {abandoned}, and begins {begun}. {remedy}"
+    ))
+}
+
+fn merge_field_name((part, field): (&str, &str)) -> String {
+    format!("the field `{field}` of the gossiped field `{part}`")
 }
 
 /// Leaves out the data that had no owner before this start.
@@ -235,8 +265,7 @@ fn mark_ownerless(registry: &Registry, runtime: &Runtime, has_part: bool, catalo
         // A part that is gone is logged as a whole.
         if let Some(node) = node {
             runtime.log(format_args!(
-                "stored data has no owner: `{node}` no longer has the durable field `{name}`. If you have renamed it, write \
-                 `durable(new_name(rename = {name:?}))`. The data is kept"
+                "stored data has no owner: `{node}` no longer has the durable field `{name}`. The data is kept"
             ));
         }
 

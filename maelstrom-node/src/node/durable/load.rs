@@ -16,7 +16,7 @@ use super::{
 use crate::{
     base::error::{Error, Result},
     node::{context::AnyContext, part::Messages},
-    shared_state::{Runtime, held_start::finish_start},
+    shared_state::{Runtime, held_start::finish_start, observed::notice::Notice},
     storage::{FieldHome, FieldRecords},
 };
 
@@ -52,7 +52,9 @@ pub(crate) async fn load(
             .map_err(named)?;
 
         runtime.store.note_load(|report| report.begin_field(part, listed.name, shape == Shape::Map));
-        refuse_moved(&mut catalog, listed.name, shape, &records).map_err(named)?;
+        refuse_moved(&mut catalog, listed.name, shape, &records)
+            .inspect_err(|_| runtime.notify(Notice::NewerData))
+            .map_err(named)?;
         load_field(ctx, listed, shape, state, &records, &catalog).await.map_err(named)?;
         runtime.store.note_load(|report| report.place = None);
 
@@ -133,9 +135,12 @@ async fn load_field(
         Some(_) if has_entries => Err(Error::crash(format_args!(
             "the storage has both a value and a map with the name {name:?}: move or remove one of them in a conversion"
         ))),
-        None if has_entries && !is_map => Err(Error::crash(format_args!(
-            "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data"
-        ))),
+        None if has_entries && !is_map => {
+            ctx.runtime().notify(Notice::NewerData);
+            Err(Error::crash(format_args!(
+                "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data"
+            )))
+        }
         Some(value) => listed.with(state, |field| {
             ctx.runtime().store.note_load(|report| report.place = Some(name.into()));
             records.note_value_read(field.load(&value, records))?;

@@ -15,6 +15,7 @@ mod map;
 mod map_records;
 pub(crate) mod offline;
 mod registry;
+mod replaced_maps;
 mod tag;
 mod timers;
 mod value;
@@ -27,6 +28,6 @@ pub(crate) use self::{
     load::{Loaded, complete_indexes, load, refuse_taken, release_start},
     registry::{PartState, Registry, SAVING, refuse_unlisted},
     tag::{Noted, Watch},
-    timers::{DueTimer, FieldId, UPKEEP_INTERVAL, without_running_times},
+    timers::{DueTimer, FieldId, UPKEEP_INTERVAL, WallClockScope, without_running_times},
 };
 pub use self::{map::DurableMap, timers::DurableTimers, value::Durable};

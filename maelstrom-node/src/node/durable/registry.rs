@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     base::error::{Error, Result},
-    node::{any_node::AnyEvent, context::WrapEvent},
+    node::{any_node::AnyEvent, context::WrapEvent, part::MergeFields},
     shared_state::{Runtime, observed::notice::DataName},
     storage::{Batch, FieldHome, Record, Snapshot, Storage, Store},
 };
@@ -46,6 +46,8 @@ pub(crate) struct Registry {
     /// The number of the first record that waiters have not been told of.
     pub(super) first_unwatched: Cell<u64>,
     pub(crate) schedule: Schedule,
+    /// What the durable gossiped fields have reported during the start.
+    pub(crate) merge_fields: RefCell<Vec<MergeFields>>,
     /// How many entries a start decodes before it returns to the driver. By default it decodes all.
     pub(crate) entries_per_step: Cell<Option<NonZeroUsize>>,
 }

@@ -1,8 +1,10 @@
 //! The stored list of a node's parts. It tells a start which parts are new, and which data has been a part's.
 //!
+//! The list also has the fields of the `Merge` structs in each durable gossiped field, as `part.outer.inner`.
+//!
 //! A node that stores nothing has no list either: the list comes with the first record.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Location, Messages, PartKind, PartMessages};
 use crate::{
@@ -16,6 +18,7 @@ const PARTS: &str = "$durable/parts";
 /// What the list says of a name.
 const PART: &str = "part";
 const GOSSIP: &str = "gossip";
+const MERGE_FIELD: &str = "field";
 /// A start has gone without it, and was not refused.
 const FORMER: &str = "former";
 
@@ -25,10 +28,20 @@ struct Declared {
     is_durable_gossip: bool,
 }
 
+/// The fields of the `Merge` structs in one durable gossiped field, as `outer.inner`.
+pub(crate) struct MergeFields {
+    pub(crate) part: String,
+    pub(crate) declared: Vec<String>,
+    /// The fields that have stored deltas, and that this program lacks.
+    pub(crate) unknown: BTreeSet<String>,
+}
+
 pub(crate) struct PartList {
     /// `None` if no program with parts has run, or none that keeps this list.
     stored: Option<BTreeMap<String, String>>,
     declared: Vec<Declared>,
+    /// Empty until the gossiped fields have started, since only they know their types.
+    pub(crate) merge_fields: Vec<MergeFields>,
 }
 
 impl PartList {
@@ -37,10 +50,9 @@ impl PartList {
         let mut declared = Vec::new();
         declare(node, &Location::of_node(node), None, &mut declared);
 
-        let list = Self { stored, declared };
-        if !list.declared.is_empty() && store.snapshot().is_empty() {
-            let record = Box::new(Record::Put { key: "".into(), value: Json::of(&list.updated())? });
-            store.first_record.replace(Some(Record::Part { name: PARTS.into(), record }));
+        let list = Self { stored, declared, merge_fields: Vec::new() };
+        if store.snapshot().is_empty() {
+            list.write(store)?;
         }
         Ok(list)
     }
@@ -68,19 +80,59 @@ impl PartList {
         }
     }
 
-    /// Follows a start that was not refused.
-    pub(crate) fn write(&self, store: &Store) -> Result<()> {
-        let list = self.updated();
-        if list.is_empty() || store.snapshot().is_empty() {
-            return Ok(());
-        }
-
-        Storage::new(store).part(PARTS).put("", &list)
+    /// Returns the part and the name of a `Merge` field that no earlier start has had. Without a list of its part's fields, none is new.
+    pub(crate) fn new_merge_field(&self) -> Option<(&str, &str)> {
+        self.merge_fields.iter().filter(|fields| self.has_fields_of(&fields.part)).find_map(|fields| {
+            let name = fields.declared.iter().find(|name| self.listing_of(&fields.part, name).is_none())?;
+            Some((fields.part.as_str(), name.as_str()))
+        })
     }
 
-    fn updated(&self) -> BTreeMap<&str, &str> {
-        let former = self.stored.iter().flatten().map(|(name, _)| (name.as_str(), FORMER));
-        former.chain(self.declared.iter().map(|part| (part.storage.as_str(), part.listing))).collect()
+    /// Returns the part and the name of a `Merge` field with data, which the last start has had and this program lacks.
+    pub(crate) fn abandoned_merge_field(&self) -> Option<(&str, &str)> {
+        self.merge_fields.iter().find_map(|MergeFields { part, unknown, .. }| {
+            let name = unknown.iter().find(|name| self.listing_of(part, name) == Some(MERGE_FIELD))?;
+            Some((part.as_str(), name.as_str()))
+        })
+    }
+
+    /// Stores the list, or lets it come with the first record of an empty storage.
+    pub(crate) fn write(&self, store: &Store) -> Result<()> {
+        let list = self.updated();
+        if list.is_empty() {
+            return Ok(());
+        }
+        if !store.snapshot().is_empty() {
+            return Storage::new(store).part(PARTS).put("", &list);
+        }
+
+        let record = Box::new(Record::Put { key: "".into(), value: Json::of(&list)? });
+        store.first_record.replace(Some(Record::Part { name: PARTS.into(), record }));
+        Ok(())
+    }
+
+    fn updated(&self) -> BTreeMap<String, &str> {
+        let mut list: BTreeMap<_, _> =
+            self.stored.iter().flatten().map(|(name, _)| (name.clone(), FORMER)).collect();
+        list.extend(self.declared.iter().map(|part| (part.storage.clone(), part.listing)));
+
+        for MergeFields { part, declared, unknown } in &self.merge_fields {
+            // A program that has kept no list may have had these, and a rollback may bring it back.
+            if !self.has_fields_of(part) {
+                list.extend(unknown.iter().map(|name| (format!("{part}.{name}"), FORMER)));
+            }
+            list.extend(declared.iter().map(|name| (format!("{part}.{name}"), MERGE_FIELD)));
+        }
+        list
+    }
+
+    fn has_fields_of(&self, part: &str) -> bool {
+        let prefix = format!("{part}.");
+        self.stored.iter().flatten().any(|(name, _)| name.starts_with(&prefix))
+    }
+
+    fn listing_of(&self, part: &str, field: &str) -> Option<&str> {
+        self.stored.as_ref()?.get(&format!("{part}.{field}")).map(String::as_str)
     }
 }
 

@@ -38,7 +38,7 @@ pub use self::{
 pub(crate) use self::{
     kept::KeptParts,
     layout::Location,
-    listed::PartList,
+    listed::{MergeFields, PartList},
     owner::{Member, parts, receive, shutdown, status, timers},
     ownerless::FoundData,
     start::{Started, init},

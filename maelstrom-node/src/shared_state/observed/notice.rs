@@ -13,6 +13,9 @@ pub enum Notice {
     TimersEnded,
     /// What a start has done about some stored data.
     Data(DataName, Ownership),
+    /// A write or a start was refused to protect what another version has stored on purpose: the value of a new field, or data that
+    /// it has moved or split into entries.
+    NewerData,
     /// Waiters were tested at once, where an engine without fingerprints would have delayed their test.
     UndelayedTest,
     /// Timers that make up for a jump of time have been slowed down.
@@ -84,6 +87,7 @@ impl Notice {
                 let name = DataName::new(part, field.first().copied());
                 Self::Data(name, Ownership::ALL.into_iter().find(|known| known.word() == ownership)?)
             }
+            ["newer-data"] => Self::NewerData,
             ["undelayed-test"] => Self::UndelayedTest,
             ["paced-timers"] => Self::PacedTimers,
             ["broken-by-loaded", invariant] => Self::BrokenByLoaded(invariant.to_owned()),
@@ -99,6 +103,7 @@ impl Notice {
             Self::Data(DataName { part, field }, ownership) => {
                 ["data", ownership.word(), part].into_iter().chain(field.as_deref()).collect()
             }
+            Self::NewerData => vec!["newer-data"],
             Self::UndelayedTest => vec!["undelayed-test"],
             Self::PacedTimers => vec!["paced-timers"],
             Self::BrokenByLoaded(invariant) => vec!["broken-by-loaded", invariant],
@@ -198,7 +203,8 @@ mod tests {
             TimerChange::RetriesEnded("1".to_owned()),
         ];
 
-        let mut notices = vec![Notice::TimersEnded, Notice::UndelayedTest, Notice::PacedTimers];
+        let mut notices =
+            vec![Notice::TimersEnded, Notice::NewerData, Notice::UndelayedTest, Notice::PacedTimers];
         notices.push(Notice::BrokenByLoaded("a.b".to_owned()));
         notices.push(Notice::TimedOut("no reply from n1".to_owned()));
         notices.extend(changes.map(|change| Notice::Timer("A::b".to_owned(), change)));

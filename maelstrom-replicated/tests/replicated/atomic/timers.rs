@@ -63,7 +63,7 @@ impl Jobs {
             match *self.way {
                 0 => self.timers.at(key, Duration::ZERO),
                 1 => self.timers.at(key + 1, Duration::ZERO),
-                2 => self.timers.at(key, Duration::from_nanos(sweeps.into())),
+                2 => self.timers.at(key, Duration::new(1_000_000_000, sweeps)),
                 3 => self.timers.at(key, ctx.unix_time()),
                 _ => self.timers.after(ctx, key, Duration::ZERO),
             }

@@ -82,6 +82,14 @@ impl Finding {
         matches!((&self.flaw, &self.subject), (Flaw::UnknownType, Subject::Request { .. }))
     }
 
+    /// Whether a stored value has another JSON type than its reader expects, as after a change to `Pairs` or `Bytes`.
+    pub(crate) fn is_of_stored_form(&self) -> bool {
+        matches!(
+            (&self.flaw, &self.subject),
+            (Flaw::Invalid { reason, .. }, Subject::Stored { .. }) if reason.starts_with("invalid type")
+        )
+    }
+
     pub(crate) fn with_weight(self, weight: Weight) -> Self {
         Self { weight, ..self }
     }

@@ -26,7 +26,11 @@ impl Noticed {
                 Notice::BrokenByLoaded(invariant) => {
                     self.warnings.insert(Warning::broken_by_loaded(invariant));
                 }
-                Notice::TimersEnded | Notice::Data(..) | Notice::PacedTimers | Notice::TimedOut(_) => {}
+                Notice::TimersEnded
+                | Notice::Data(..)
+                | Notice::NewerData
+                | Notice::PacedTimers
+                | Notice::TimedOut(_) => {}
             }
         }
     }

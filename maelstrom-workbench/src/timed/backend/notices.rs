@@ -33,6 +33,7 @@ impl SimulatedBackend<'_> {
                 Notice::BrokenByLoaded(invariant) => {
                     self.cluster.recording.warn(WarningKind::Gap, Warning::broken_by_loaded(&invariant));
                 }
+                Notice::NewerData => self.cluster.recording.run.derived.has_one_way_change = true,
                 Notice::Data(..) | Notice::UndelayedTest | Notice::TimedOut(_) => {}
             }
         }

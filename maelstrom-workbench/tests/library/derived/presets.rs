@@ -89,7 +89,7 @@ impl Alarms {
     #[rpc(reply(starts, calls))]
     fn set(&mut self, ctx: &Context<Self>, alarm: u8, seconds: u64, at: u64) -> (u64, u64) {
         self.timers.after(ctx, alarm, Duration::from_secs(seconds));
-        self.timers.at(alarm / 2, Duration::from_secs(at));
+        self.timers.at(alarm / 2, Duration::from_secs(at).saturating_add(Duration::from_secs(1_000_000_000)));
         ctx.after(Duration::from_secs(seconds), AlarmsEvent::Ring { alarm });
 
         self.calls += 1;

@@ -147,6 +147,10 @@ where
     fn overwritten(&self, delta: &Self::Delta) -> Vec<u64> {
         delta.updated().map_or_else(Vec::new, |(key, delta)| nesting::overwritten(self.get(key), delta))
     }
+
+    fn fields() -> Vec<String> {
+        nesting::fields::<V>()
+    }
 }
 
 impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {

@@ -246,6 +246,10 @@ where
     fn overwritten(&self, delta: &Self::Delta) -> Vec<u64> {
         delta.updated().map_or_else(Vec::new, |(key, delta)| nesting::overwritten(self.get(key), delta))
     }
+
+    fn fields() -> Vec<String> {
+        nesting::fields::<V>()
+    }
 }
 
 impl<K, V> Default for OrMap<K, V> {

@@ -8,6 +8,7 @@ mod field;
 mod running_time;
 mod schedule;
 mod text;
+mod wall_clock;
 
 use std::{
     borrow::Borrow,
@@ -28,6 +29,7 @@ pub(super) use self::{
 pub(crate) use self::{
     schedule::{DueTimer, FieldId, UPKEEP_INTERVAL},
     text::without_running_times,
+    wall_clock::WallClockScope,
 };
 use super::{DurableMap, map_records::Changes, tag::Tag};
 use crate::node::{context::Context, definition::Node};
@@ -137,7 +139,13 @@ impl<K: Ord + Clone> DurableTimers<K> {
     /// It follows the [wall clock](Context::unix_time) of the machine that runs the node then, and notices a jump of that clock within 10 s.
     ///
     /// A time in the past is due at once. If a timer's event sets such a time, the other timers that are already due fire first.
+    ///
+    /// # Panics
+    /// If the time is above zero and before 1980, while the node's clock is past 1999. Such a time is a delay, which belongs in
+    /// [`after`](Self::after), or has the wrong unit. Validate a time that comes from a client.
+    #[track_caller]
     pub fn at(&mut self, key: K, unix_time: Duration) {
+        wall_clock::refuse_delay(unix_time);
         self.set(key, Deadline::new(Clock::Wall, unix_time));
     }
 

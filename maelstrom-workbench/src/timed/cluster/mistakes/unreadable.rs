@@ -134,6 +134,8 @@ impl Unreadable {
     }
 
     fn record_finding(&mut self, finding: Finding, recording: &mut Recording) {
+        recording.run.derived.has_one_way_change |= finding.is_of_stored_form();
+
         let cause = finding.cause();
         let findings = &self.findings;
 

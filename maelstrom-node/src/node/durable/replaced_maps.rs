@@ -1,0 +1,60 @@
+//! The empty maps that a start has dropped while it added fields, which may have been a forgotten `rename`.
+//!
+//! Such a start loses nothing, so it is allowed, and the map stays in the catalog, so the rollback is allowed too. But the old program may
+//! then fill the map, as an old leader does during a rolling upgrade. This list lets the added fields still count as new against that
+//! map, so the new program is refused, as it would have been if the map had had entries at its first start.
+
+use std::collections::BTreeMap;
+
+use super::Registry;
+use crate::{
+    base::error::Result,
+    shared_state::observed::notice::DataName,
+    storage::{FieldData, Storage, Store},
+};
+
+/// The part of the storage that has a [`List`] under the name of each other part.
+const REPLACED: &str = "$durable/replaced";
+
+/// For each dropped map, the part and the name of each field that was added.
+type List = BTreeMap<String, Vec<(String, String)>>;
+
+/// Returns a field of this program that has replaced a map.
+pub(super) fn replacement_of(map: &FieldData, registry: &Registry, store: &Store) -> Option<DataName> {
+    let list: List = Storage::new(store).part(REPLACED).get(&map.part).ok()??;
+    first_declared(list.get(&map.name)?, registry)
+}
+
+/// Updates the list of a part, after a start that was not refused.
+pub(super) fn update(
+    part: &str,
+    dropped_maps: impl Iterator<Item = String>,
+    new_fields: &[&DataName],
+    registry: &Registry,
+    store: &Store,
+) -> Result<()> {
+    let storage = Storage::new(store).part(REPLACED);
+    let mut list: List = storage.get(part)?.unwrap_or_default();
+
+    // A program that has both the map and its replacement shows that neither is a name of the other.
+    list.retain(|map, added| {
+        registry.shape_of(part, map).is_none() || first_declared(added, registry).is_none()
+    });
+
+    for map in dropped_maps {
+        for DataName { part, field } in new_fields {
+            list.entry(map.clone()).or_default().extend(field.clone().map(|field| (part.clone(), field)));
+        }
+    }
+
+    if list.is_empty() {
+        storage.remove(part);
+        return Ok(());
+    }
+    storage.put(part, &list)
+}
+
+fn first_declared(fields: &[(String, String)], registry: &Registry) -> Option<DataName> {
+    let (part, name) = fields.iter().find(|(part, name)| registry.shape_of(part, name).is_some())?;
+    Some(DataName::new(part, Some(name)))
+}

@@ -7,6 +7,7 @@ mod bad_days;
 mod changed_programs;
 mod conversions;
 mod definite_errors;
+mod derived_rollbacks;
 mod failover;
 mod generated;
 mod invariants;

@@ -14,7 +14,7 @@ use crate::{
     base::random::Stream,
     harness::{
         derived::{Allowance, Assessment, Caller, DerivedCalls, DerivedLoad, Hints, Outcomes, ReadParameter},
-        nemesis::Nemesis,
+        nemesis::{FaultKind, Nemesis},
         record::Run,
         workload::{Generator, GeneratorContext},
     },
@@ -165,6 +165,13 @@ pub(super) fn reader_of<N: Node>() -> ReadParameter {
 impl TestDefinition {
     pub(super) fn has_derived_load(&self) -> bool {
         self.derivation.first.is_some()
+    }
+
+    /// Whether the test has a fault of this kind from the preset, and has not asked for it itself.
+    pub(super) fn has_preset_fault(&self, kind: FaultKind) -> bool {
+        let is_of_kind = |fault: &Nemesis| fault.kind == kind;
+        self.derivation.preset_faults.iter().flatten().any(is_of_kind)
+            && !self.search.survives.iter().any(is_of_kind)
     }
 
     /// # Panics
@@ -318,6 +325,11 @@ impl TestDefinition {
             (Nemesis::time_jumps().interval(millis(200)), allows_jumps),
             // With the same recovery, a kill would always come first.
             (Nemesis::upgrades().interval(millis(1_000)).recovery(millis(recovery / 2)), has_versions),
+            // Rollbacks are rarer than upgrades, so that a cluster still gets upgraded as a whole.
+            (
+                Nemesis::downgrades().interval(millis(1_000 + interval)).recovery(millis(recovery / 2)),
+                has_versions && !self.roles.iter().any(Role::raises_version),
+            ),
         ];
         faults.into_iter().filter_map(|(fault, applies)| applies.then_some(fault)).collect()
     }

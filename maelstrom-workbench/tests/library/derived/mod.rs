@@ -7,6 +7,7 @@ mod hints;
 mod presets;
 mod recorded;
 mod replies;
+mod rollbacks;
 mod saved;
 mod stalls;
 mod types;

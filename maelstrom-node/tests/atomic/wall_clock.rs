@@ -48,13 +48,13 @@ fn a_time_in_the_1970s_fails_its_handler_only_if_the_clock_is_decades_later() {
         (Duration::ZERO, false),
         (NANOSECOND, true),
         (3_600 * SECOND, true),
-        (START_OF_1980 - NANOSECOND, true),
+        (START_OF_1980.saturating_sub(NANOSECOND), true),
         (START_OF_1980, false),
         (Duration::MAX, false),
     ];
     let clocks = [
         (Duration::ZERO, false),
-        (START_OF_2000 - SECOND, false),
+        (START_OF_2000.saturating_sub(SECOND), false),
         (START_OF_2000, true),
         (3 * START_OF_2000, true),
     ];

@@ -15,6 +15,7 @@ use crate::support::{Machine, refusal};
 /// A release whose struct has these counters, at the top and within each kind of map. Its requests name the place.
 macro_rules! release {
     ($release:ident { $($(#[$attribute:meta])* $field:ident),* }) => {
+        #[allow(clippy::large_enum_variant, reason = "the deltas of the maps differ in size")]
         mod $release {
             use super::*;
 
@@ -145,7 +146,8 @@ fn data_without_a_list_of_fields_starts_any_program() {
 #[test]
 fn a_start_is_refused_exactly_if_it_leaves_a_used_field_and_adds_a_new_one() {
     type Add = fn(&mut Snapshot, &str, &str, i64) -> Value;
-    let programs: [(&[&str], Add, fn(&Snapshot) -> String); 4] = [
+    type Refusal = fn(&Snapshot) -> String;
+    let programs: [(&[&str], Add, Refusal); 4] = [
         (&["views", "likes"], add::<likes::Program>, refusal::<likes::Program>),
         (&["views", "hearts"], add::<hearts::Program>, refusal::<hearts::Program>),
         (&["views", "likes", "hearts"], add::<both::Program>, refusal::<both::Program>),

@@ -227,7 +227,12 @@ pub mod steps {
     pub use crate::{
         base::wire::refuse_reserved_key,
         node::{context::in_next_step, part::UnstartedGossip},
-        storage::erasure::unread_member,
+        storage::{
+            erasure::Unwritable,
+            unknown_fields::{
+                Comparison, Declaration, Defaults, RoundTrip, Schema, Unknown, UnknownKind, round_trip,
+            },
+        },
     };
 
     /// Returns whether the node is in a start that raises a version.
@@ -250,6 +255,11 @@ pub mod steps {
     pub fn declare_merge_fields<N: Node>(ctx: &Context<N>, declared: Vec<String>, unknown: BTreeSet<String>) {
         let fields = MergeFields { part: ctx.any.storage_name().to_owned(), declared, unknown };
         ctx.any.whole().durable.merge_fields.borrow_mut().push(fields);
+    }
+
+    /// Reports the values of a gossiped field that this program can't overwrite.
+    pub fn note_unwritable<N: Node>(ctx: &Context<N>, field: Unwritable) {
+        ctx.runtime().store.with_unwritable(ctx.any.storage_name(), "", |noted| *noted = field);
     }
 
     /// Notes that the running handler has had an effect.

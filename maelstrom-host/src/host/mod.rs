@@ -337,7 +337,9 @@ impl<T: HostTransport> Supervisor<T> {
         }
 
         let health = check_health(&own).map_err(str::to_owned);
-        let readiness = problems.first().map_or_else(|| health.clone(), |problem| Err(problem.to_string()));
+        // Unwritable entries must not block a rollback, which waits for each member to be ready.
+        let blocking = problems.iter().find(|problem| !problem.is_unwritable_data());
+        let readiness = blocking.map_or_else(|| health.clone(), |problem| Err(problem.to_string()));
 
         if let Some(metrics) = &mut self.metrics {
             metrics.update(&own, health.is_ok(), problems.len());
@@ -420,6 +422,7 @@ impl<T: HostTransport> Supervisor<T> {
             takes_requests: self.transport.takes_requests(),
             member: self.node.status().cloned(),
             failing_timers: self.node.failing_timers(),
+            unwritable: self.node.unwritable(),
             suspects: self.node.suspects(),
             claim: Claim::default(),
             has_lost_directory: self.directory.is_lost(),

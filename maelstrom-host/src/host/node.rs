@@ -233,6 +233,10 @@ impl Node {
         file.map_or_default(|file| file.failing_timers.clone())
     }
 
+    pub(super) fn unwritable(&self) -> Vec<Unwritable> {
+        self.life.as_ref().and_then(|life| life.activity.as_ref()).map_or_default(ActivityFile::unwritable)
+    }
+
     pub(super) fn storage_state(&self) -> Option<StorageState> {
         self.life.as_ref()?.activity.as_ref()?.storage.clone()
     }

@@ -83,6 +83,17 @@ impl<T: OperatorTransport> Operator<T> {
             checks.insert(node, check);
         }
 
+        // A check has also counted the entries that the member's program can't change.
+        if !checks.is_empty() {
+            let later = self.poll_status().await?;
+
+            for report in &mut reports.0 {
+                if let Some(later) = later.of(&report.node) {
+                    report.unwritable.clone_from(&later.unwritable);
+                }
+            }
+        }
+
         let view = OperatorView { checks, links: self.transport.links(), trust: self.transport.trust() };
         Ok(Status::of(&reports, &Health::of(&reports, Some(&view))))
     }

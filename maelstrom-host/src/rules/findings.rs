@@ -7,7 +7,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use maelstrom::NodeId;
+use maelstrom::{NodeId, driver_api::steps::Unwritable};
 use maelstrom_admin::Recovery;
 
 use super::reports::ID_RULE;
@@ -48,6 +48,7 @@ pub(crate) enum Problem {
     NoData,
     NoDataInSight,
     Node(NodeId, Fault),
+    Unwritable(NodeId, Unwritable),
 }
 
 #[derive(Debug)]
@@ -121,6 +122,13 @@ impl fmt::Display for MissingServers {
     }
 }
 
+impl Problem {
+    /// Whether the service runs, and only refuses to change some entries.
+    pub(crate) fn is_unwritable_data(&self) -> bool {
+        matches!(self, Self::Unwritable(..))
+    }
+}
+
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -168,6 +176,7 @@ impl fmt::Display for Problem {
                  here, and check its service's name, its list of members and its program"
             ),
             Self::Node(node, fault) => write!(f, "{node} {}", fault.describe(node)),
+            Self::Unwritable(node, field) => write!(f, "{node} {field}"),
         }
     }
 }

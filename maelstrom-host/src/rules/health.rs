@@ -43,7 +43,12 @@ impl Health {
     pub(crate) fn to_check(reports: &Reports) -> Vec<NodeId> {
         let problems = Self::of(reports, None).problems;
         if !problems.iter().all(|problem| {
-            matches!(problem, Problem::Node(_, Fault::Unfit | Fault::Unchecked) | Problem::LastServer(_))
+            matches!(
+                problem,
+                Problem::Node(_, Fault::Unfit | Fault::Unchecked)
+                    | Problem::LastServer(_)
+                    | Problem::Unwritable(..)
+            )
         }) {
             return Vec::new();
         }
@@ -102,6 +107,12 @@ impl Health {
                 .cloned()
                 .map(Note::SilentOutsider),
         );
+
+        for Report { node, unwritable, .. } in
+            reports.0.iter().filter(|it| reports.expected().contains(&it.node))
+        {
+            problems.extend(unwritable.iter().map(|field| Problem::Unwritable(node.clone(), field.clone())));
+        }
 
         for missing in missing_servers(reports) {
             // As with members, whoever has fewer than three gets only a note.

@@ -5,7 +5,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use maelstrom::{NodeId, Result};
+use maelstrom::{NodeId, Result, driver_api::steps::Unwritable};
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Program, Status, TooOld};
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,9 @@ pub struct Report {
     /// Only a replicated node that answers has one.
     pub(crate) member: Option<Status>,
     pub(crate) failing_timers: Vec<FailingTimers>,
+    /// The fields with entries that its node's program can't change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unwritable: Vec<Unwritable>,
     /// What its node was running at its recent ends.
     pub(crate) suspects: Vec<Work>,
     /// It may lack a new cluster, so use [`claim`](Self::claim()).

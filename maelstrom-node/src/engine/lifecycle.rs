@@ -69,6 +69,7 @@ impl AnyEngine {
                 self.phase = Phase::Running;
                 self.state = Some(state);
                 persistence::end_start(self);
+                hosting::end_start(self);
                 probes::other_code_ended(self, &"`init`");
                 self.handle_immediate_events();
 

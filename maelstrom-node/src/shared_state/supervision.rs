@@ -17,6 +17,8 @@ pub(crate) trait Supervisor {
 
     fn note_failing_timers(&self, json: &[u8]);
 
+    fn note_unwritable(&self, json: &[u8]);
+
     fn note_storage(&self, json: &[u8]);
 
     /// Whether this has ended an earlier process, and must not run.

@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::unread_members::UnreadMember;
+use super::unknown_fields::{Unknown, UnknownKind};
 use crate::base::error::Error;
 
 /// The keys of a map within a value are part of a path, so there may be any number of paths.
-const MAX_UNREAD_PATHS: usize = 1024;
+pub(super) const MAX_UNREAD_PATHS: usize = 1024;
 
 #[derive(Default)]
 pub(crate) struct LoadReport {
@@ -33,7 +33,7 @@ pub(crate) struct UnreadPath {
     pub(crate) records: usize,
     /// The place of one of them.
     pub(crate) place: Arc<str>,
-    /// The [member](UnreadMember::meant) that this record lacks.
+    /// A field that this record lacks, and whose name differs only in case or punctuation.
     pub(crate) meant: Option<String>,
 }
 
@@ -55,13 +55,16 @@ impl LoadReport {
         }
     }
 
-    pub(super) fn note_unread(&mut self, find: &dyn Fn() -> Vec<UnreadMember>) {
+    pub(super) fn note_unread(&mut self, unknown: Vec<Unknown>) {
         let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) else { return };
 
-        for UnreadMember { path, meant } in find() {
+        for Unknown { path, kind } in unknown {
+            let UnknownKind::Field { missing } = kind else { continue };
+
             if let Some(known) = field.unread.get_mut(&path) {
                 known.records += 1;
             } else if field.unread.len() < MAX_UNREAD_PATHS {
+                let meant = missing.iter().find_map(|name| meant_path(&path, name));
                 field.unread.insert(path, UnreadPath { records: 1, place: Arc::clone(place), meant });
             }
         }
@@ -70,4 +73,17 @@ impl LoadReport {
     pub(super) fn note_failed_read(&mut self, error: &Error) {
         self.cause = self.place.is_some().then(|| error.clone());
     }
+}
+
+/// Returns the path with another last name, if the two differ only as `zipCode`, `zip_code` and `ZIP code` do.
+fn meant_path(path: &str, name: &str) -> Option<String> {
+    let folded = |name: &str| -> String {
+        name.chars()
+            .filter(|letter| !matches!(letter, '_' | '-' | ' '))
+            .flat_map(char::to_lowercase)
+            .collect()
+    };
+
+    let (object, given) = path.rsplit_once('.')?;
+    (folded(given) == folded(name)).then(|| format!("{object}.{name}"))
 }

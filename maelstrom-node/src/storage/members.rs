@@ -1,6 +1,6 @@
 //! The members of the objects in a JSON text, at any depth. Nothing is decoded, so numbers of any size and any nesting are fine.
 
-use std::{borrow::Cow, ops::Range};
+use std::borrow::Cow;
 
 /// What the path of each member of a key begins with.
 pub const KEY_ROOT: &str = "key";
@@ -14,10 +14,6 @@ pub struct Member<'m> {
     pub path: &'m str,
     /// The text of its value.
     pub value: &'m str,
-    /// Where that value is in the whole text.
-    pub(super) span: Range<usize>,
-    /// The number of objects and lists around it.
-    pub(super) depth: usize,
 }
 
 /// An object or a list that has begun.
@@ -60,7 +56,7 @@ pub fn for_each_member(root: &str, json: &str, visit: &mut dyn FnMut(Member<'_>)
 
                 if let Some(start) = level.value_start.take() {
                     let value = json[start..position].trim();
-                    visit(Member { path: &path, value, span: start..position, depth: levels.len() });
+                    visit(Member { path: &path, value });
                 }
                 if byte != b',' {
                     path.truncate(path_bytes);
@@ -82,7 +78,7 @@ fn closing_quote(bytes: &mut impl Iterator<Item = (usize, u8)>) -> Option<usize>
     }
 }
 
-fn unquoted(string: &str) -> Cow<'_, str> {
+pub(super) fn unquoted(string: &str) -> Cow<'_, str> {
     let inner = &string[1..string.len() - 1];
 
     if inner.contains('\\') {

@@ -14,8 +14,9 @@ use std::{
     process::{Command, ExitStatus},
 };
 
-use maelstrom::driver_api::activity_file::{
-    ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, STORAGE, VARIABLE,
+use maelstrom::driver_api::{
+    activity_file::{ACTIVITY, FAILING_TIMERS, QUARANTINE, SIGNATURE, STORAGE, UNWRITABLE, VARIABLE},
+    steps::Unwritable,
 };
 use rustix::{
     io::{FdFlags, fcntl_setfd},
@@ -84,6 +85,11 @@ impl ActivityFile {
 
         self.read_activity();
         self.latest.as_ref().filter(|_| self.ticks == TICKS_UNTIL_BLOCKED).map(|activity| &activity.work)
+    }
+
+    /// Reads the line anew, since `status` asks for it right after a member has checked the data.
+    pub(in crate::host) fn unwritable(&self) -> Vec<Unwritable> {
+        self.read(UNWRITABLE).unwrap_or_default()
     }
 
     /// Returns what the process was running when it ended with this status.

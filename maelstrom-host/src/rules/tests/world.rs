@@ -322,6 +322,7 @@ impl World {
             member: is_member.then(|| self.status_of(host)),
             claim: Claim::default(),
             failing_timers: Vec::new(),
+            unwritable: Vec::new(),
             suspects: Vec::new(),
             has_lost_directory: self.disks[host.unit.disk].is_deleted && !self.has_former_rules,
             awaits_probe: false,

@@ -7,9 +7,11 @@ pub const VARIABLE: &str = "MAELSTROM_ACTIVITY";
 /// The place of the line with the request or timer that runs.
 pub const ACTIVITY: Range<usize> = 0..64 << 10;
 /// The place of the line with the timers that wait for a retry.
-pub const FAILING_TIMERS: Range<usize> = ACTIVITY.end..120 << 10;
+pub const FAILING_TIMERS: Range<usize> = ACTIVITY.end..104 << 10;
+/// The place of the line with the fields whose records the program can't change.
+pub const UNWRITABLE: Range<usize> = FAILING_TIMERS.end..120 << 10;
 /// The place of the line with the state of the storage.
-pub const STORAGE: Range<usize> = FAILING_TIMERS.end..QUARANTINE;
+pub const STORAGE: Range<usize> = UNWRITABLE.end..QUARANTINE;
 /// The offset of the host's list of what must not run.
 pub const QUARANTINE: usize = 128 << 10;
 /// What stands before that list.

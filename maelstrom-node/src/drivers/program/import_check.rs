@@ -24,7 +24,7 @@ use crate::{
         durable::version::program_versions,
         part::{Location, Messages},
     },
-    storage::{LoadReport, LoadedField, Snapshot, UnreadPath, hide_panics_of_trials},
+    storage::{LoadReport, LoadedField, Snapshot, UnreadPath, hide_panics_of_probes},
 };
 
 /// The environment variable with the request.
@@ -81,7 +81,7 @@ fn check(node: UnstartedNode) -> Result<Value> {
     let options = production_options()?.stored(data).unix_epoch(unix_time()).log(print_log);
     let mut engine = AnyEngine::new(node, options);
     engine.runtime().store.load_report.replace(Some(Box::default()));
-    hide_panics_of_trials();
+    hide_panics_of_probes();
 
     let outcome = start(&mut engine);
     let LoadReport { fields, place, cause } = *engine.runtime().store.load_report.take().unwrap_or_default();

@@ -45,6 +45,18 @@ impl Hosting {
     }
 }
 
+/// Follows a start that has succeeded, also a member's trial of its service.
+pub(super) fn end_start(engine: &AnyEngine) {
+    let runtime = engine.runtime();
+
+    for field in runtime.store.unwritable() {
+        runtime.log(format_args!("this node {field}"));
+    }
+    if !engine.hosting.is_wrapper {
+        supervised::report_unwritable(runtime);
+    }
+}
+
 /// Returns `init_ok`, with all that the host has asked for. A host can't ask later, since a foreign node may crash on the question.
 pub(super) fn init_reply(engine: &AnyEngine) -> Value {
     let mut reply = json!({"type": "init_ok"});
@@ -122,6 +134,10 @@ pub(super) fn after_saving(engine: &mut AnyEngine) {
 
 #[inline]
 pub(super) fn end_step(engine: &AnyEngine) {
+    // A start in slices has counted only a part of its records.
+    if engine.runtime().store.has_unwritable_changed.take() && engine.state.is_some() {
+        supervised::report_unwritable(engine.runtime());
+    }
     engine.runtime().supervision.end_step();
 }
 

@@ -140,6 +140,18 @@ impl AnyEngine {
     }
 }
 
+/// Tells the supervisor which fields have records that this program can't change.
+#[cold]
+pub(super) fn report_unwritable(runtime: &Runtime) {
+    // More might not fit into the supervisor's file, which would then name none.
+    const MAX_FIELDS: usize = 8;
+
+    if let Some(supervisor) = &runtime.supervision.supervisor {
+        let fields: Vec<_> = runtime.store.unwritable().into_iter().take(MAX_FIELDS).collect();
+        supervisor.note_unwritable(format!("{}\n", json!(fields)).as_bytes());
+    }
+}
+
 fn publish(runtime: &Runtime, list: &Value) {
     if let Some(supervisor) = &runtime.supervision.supervisor {
         supervisor.note_failing_timers(format!("{list}\n").as_bytes());

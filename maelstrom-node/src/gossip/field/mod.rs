@@ -283,13 +283,13 @@ impl<T: 'static> Gossip<T> {
 impl<T, G: Deref<Target = Gossiper>> Whole<'_, T, G> {
     /// Panics if a change would erase what another program has written. Only a conversion may do that.
     fn refuse_erasure(&self, delta: &Delta) {
-        if let Some((write, member)) = self.gossiper.memory.state.store.erased_member(delta)
+        if let Some((write, path)) = self.gossiper.memory.state.store.erased_path(delta)
             && !is_converting(self.ctx)
         {
             note_refused_erasure(self.ctx, write.0);
             panic!(
-                "a change of the gossiped field `{}` would erase `{member}`, which this program does not know: run the program \
-                 that has written it, or give the type that member",
+                "a change of the gossiped field `{}` would erase `{path}`, which this program does not know: run the program \
+                 that has written it, or give the type that field or variant",
                 self.gossiper.options.field
             );
         }

@@ -1,6 +1,7 @@
 //! [`State`], the way of a delta through a replica: into the store, onto the disk, into the log, and to `on_change`.
 
 mod disk;
+mod erasure;
 pub(crate) mod log;
 pub(crate) mod replicated;
 pub(crate) mod store;
@@ -42,6 +43,8 @@ pub(crate) struct State {
     disk: Option<Disk>,
     cached: Option<CachedSnapshot>,
     owner: Owner,
+    /// After how many changes the unwritable values are counted again. `None` if there are none.
+    changes_until_count: Option<usize>,
 }
 
 /// A snapshot takes a pass over the state, so the comparisons with all peers share one.
@@ -80,6 +83,7 @@ impl State {
                 changes: Vec::new(),
                 complaints: BTreeSet::new(),
             },
+            changes_until_count: None,
         };
         if !options.durable {
             // The field stores only the names of peers.
@@ -102,6 +106,7 @@ impl State {
         }
 
         state.disk = Some(disk);
+        state.count_unwritable(ctx);
         state.owner.tell();
         Ok(state)
     }
@@ -110,6 +115,10 @@ impl State {
     pub(crate) fn write(&mut self, ctx: &Context<Gossiper>, delta: Delta) -> serde_json::Result<Merged> {
         let merged = self.store.merge(&delta, self.owner.changes())?;
 
+        for declaration in if merged.is_new { self.store.declarations_for(&delta) } else { Vec::new() } {
+            let merged = self.store.merge(&declaration, None)?;
+            self.record(ctx, declaration, merged, None);
+        }
         self.record(ctx, delta, merged, None);
         self.owner.tell();
         Ok(merged)
@@ -190,6 +199,25 @@ impl State {
             cached.changed_bytes += delta.bytes();
         }
         self.log.push(Entry { delta, fidelity: merged.fidelity, source: source.cloned() });
+
+        match &mut self.changes_until_count {
+            Some(0) => self.count_unwritable(ctx),
+            Some(changes) => *changes -= 1,
+            None => {}
+        }
+    }
+
+    /// Reports the values that this version can't overwrite. The count takes a pass over the state, so a large state repeats it less often.
+    fn count_unwritable(&mut self, ctx: &Context<Gossiper>) {
+        const VALUES_PER_CHANGE: usize = 64;
+
+        let (unwritable, values) = self.store.count_unwritable(self.owner.field);
+        let had_any = self.changes_until_count.is_some();
+        self.changes_until_count = (unwritable.entries > 0).then_some(values / VALUES_PER_CHANGE);
+
+        if had_any || unwritable.entries > 0 {
+            steps::note_unwritable(ctx, unwritable);
+        }
     }
 }
 

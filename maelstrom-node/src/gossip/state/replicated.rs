@@ -5,6 +5,8 @@
 
 use std::any::Any;
 
+use maelstrom::driver_api::steps::{RoundTrip, round_trip};
+
 use crate::gossip::{
     Merge,
     merge::delta::{Delta, stable_hash},
@@ -46,6 +48,9 @@ pub(crate) trait Replicated: Any {
 
     /// Returns the stored names of the fields of the derived structs in its type.
     fn fields(&self) -> Vec<String>;
+
+    /// Returns the function that decodes a delta and encodes it again.
+    fn round_trip(&self) -> RoundTrip;
 
     fn to_deltas(&self) -> Vec<Delta>;
 
@@ -92,6 +97,10 @@ impl<T: Merge> Replicated for T {
 
     fn fields(&self) -> Vec<String> {
         nesting::fields::<T>()
+    }
+
+    fn round_trip(&self) -> RoundTrip {
+        round_trip::<T::Delta>
     }
 
     fn to_deltas(&self) -> Vec<Delta> {

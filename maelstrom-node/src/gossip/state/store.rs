@@ -13,7 +13,10 @@ use std::{
     rc::Rc,
 };
 
+use maelstrom::driver_api::steps::Unwritable;
+
 use super::{
+    erasure::ErasureCheck,
     log::Entry,
     replicated::{Decoded, Replicated, WriteId},
 };
@@ -32,8 +35,7 @@ pub(crate) struct Store {
     understood: Option<Box<dyn Replicated>>,
     /// The deltas that are neither.
     verbatim: BTreeSet<Delta>,
-    /// The writes of which the view has got only a part, each with a member that it lacks.
-    partial_writes: BTreeMap<WriteId, String>,
+    erasure: ErasureCheck,
     /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
     originals: BTreeMap<u64, Delta>,
     /// The number of originals at which the superseded ones are dropped.
@@ -55,10 +57,10 @@ pub(crate) struct Merged {
 impl Store {
     pub(crate) fn new(view: Rc<dyn Replicated>) -> Self {
         Self {
+            erasure: ErasureCheck::new(view.round_trip()),
             view,
             understood: None,
             verbatim: BTreeSet::new(),
-            partial_writes: BTreeMap::new(),
             originals: BTreeMap::new(),
             max_originals: MIN_ORIGINALS,
             has_sealed: false,
@@ -75,7 +77,14 @@ impl Store {
         delta: &Delta,
         changes: Option<&mut Vec<Decoded>>,
     ) -> serde_json::Result<Merged> {
-        let (decoded, copy) = self.view.decode(delta)?;
+        let (decoded, copy) = match self.view.decode(delta) {
+            Ok(decoded) => decoded,
+            Err(_) if self.erasure.read_declaration(delta) => {
+                let is_new = self.verbatim.insert(delta.clone());
+                return Ok(Merged { is_new, is_visible: false, fidelity: Fidelity::Lossy });
+            }
+            Err(error) => return Err(error),
+        };
         let fidelity = delta.fidelity(&copy);
 
         if fidelity == Fidelity::Lossy && !self.is_partial() {
@@ -108,19 +117,41 @@ impl Store {
         Merged { is_new: self.keep_foreign(delta), is_visible: false, fidelity: Fidelity::Lossy }
     }
 
-    /// Returns a write that a delta would replace, with a field of its value that the node does not see.
-    pub(crate) fn erased_member(&self, delta: &Delta) -> Option<(WriteId, &str)> {
-        if self.partial_writes.is_empty() {
+    /// Returns a write that a delta would replace, with the path of data in it that the node does not see.
+    pub(crate) fn erased_path(&self, delta: &Delta) -> Option<(WriteId, String)> {
+        if !self.erasure.has_partial_writes() {
             return None;
         }
 
         let overwritten = self.view.overwritten(delta);
-        overwritten.into_iter().find_map(|write| Some((write, self.partial_writes.get(&write)?.as_str())))
+        overwritten.into_iter().find_map(|write| Some((write, self.erasure.unknown_in(write)?.path)))
     }
 
     /// Returns whether the node sees only a part of this write.
     pub(crate) fn is_partial_write(&self, write: WriteId) -> bool {
-        self.partial_writes.contains_key(&write)
+        self.erasure.unknown_in(write).is_some()
+    }
+
+    /// Counts the values that this version can't overwrite. Also returns the number of values that it has examined.
+    pub(crate) fn count_unwritable(&self, field: &str) -> (Unwritable, usize) {
+        let mut unwritable =
+            Unwritable { field: field.to_owned(), is_gossiped: true, ..Unwritable::default() };
+        let deltas = if self.erasure.has_partial_writes() { self.view.to_deltas() } else { Vec::new() };
+
+        for delta in &deltas {
+            let Foreign { path, write: Some((id, _)), .. } = self.view.read_foreign(delta) else { continue };
+
+            if let Some(unknown) = self.erasure.unknown_in(WriteId::new(&path, id)) {
+                unwritable.entries += 1;
+                unwritable.name(&unknown.path);
+            }
+        }
+        (unwritable, deltas.len())
+    }
+
+    /// Returns the deltas that declare the defaults in a new delta of this version, unless they are declared already.
+    pub(crate) fn declarations_for(&self, delta: &Delta) -> Vec<Delta> {
+        self.erasure.declarations_for(delta)
     }
 
     /// Returns all that the replica has, and drops the originals that are superseded.
@@ -178,8 +209,10 @@ impl Store {
 
     /// Keeps a delta that is not fully understood. Returns whether it is new.
     fn keep_foreign(&mut self, delta: &Delta) -> bool {
-        let Foreign { path, sealed, partial_write, .. } = self.view.read_foreign(delta);
-        self.partial_writes.extend(partial_write.map(|(id, member)| (WriteId::new(&path, id), member)));
+        let Foreign { path, sealed, write, .. } = self.view.read_foreign(delta);
+        if let Some((id, leaf)) = write {
+            self.erasure.add_partial_write(WriteId::new(&path, id), delta, leaf);
+        }
 
         let Some((sealed, copy)) = sealed else { return self.verbatim.insert(delta.clone()) };
         self.has_sealed = true;
@@ -212,6 +245,6 @@ impl Hash for Store {
         let understood = hidden.map(Replicated::to_deltas);
 
         (understood, &self.verbatim, &self.originals, self.max_originals).hash(hasher);
-        self.partial_writes.keys().for_each(|write| write.hash(hasher));
+        self.erasure.hash(hasher);
     }
 }

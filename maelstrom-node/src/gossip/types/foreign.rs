@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::driver_api::{RawJson, steps::unread_member};
+use maelstrom::driver_api::RawJson;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::nesting::{self, Path, path_step};
@@ -23,8 +23,8 @@ pub struct Foreign<D> {
     pub(crate) path: Path,
     /// A delta that serializes without any loss, if a type with removal has the dot to keep it under.
     pub(crate) sealed: Option<D>,
-    /// The [`leaf_id`] of its write, and a member of the value that this version does not read, if there is one.
-    pub(crate) partial_write: Option<(u64, String)>,
+    /// The [`leaf_id`] of its write, and the text of that write, if this version can decode it.
+    pub(crate) write: Option<(u64, Box<str>)>,
     /// The field of a derived struct that it changes, as `outer.inner`, if this version lacks that field.
     pub(crate) unknown_field: Option<String>,
 }
@@ -32,7 +32,7 @@ pub struct Foreign<D> {
 impl<D> Foreign<D> {
     /// Returns that nothing can be told.
     pub fn opaque() -> Self {
-        Self { path: Path::new(), sealed: None, partial_write: None, unknown_field: None }
+        Self { path: Path::new(), sealed: None, write: None, unknown_field: None }
     }
 
     /// Reads the delta of a struct. `read` gets the name and the delta of the field, and returns `None` for an unknown one.
@@ -57,8 +57,8 @@ impl<D> Foreign<D> {
     }
 
     pub(super) fn sealed_as<E>(self, sealed: Option<E>) -> Foreign<E> {
-        let Self { path, partial_write, unknown_field, .. } = self;
-        Foreign { path, sealed, partial_write, unknown_field }
+        let Self { path, write, unknown_field, .. } = self;
+        Foreign { path, sealed, write, unknown_field }
     }
 
     fn under(mut self, key: &impl Serialize) -> Self {
@@ -68,10 +68,8 @@ impl<D> Foreign<D> {
 }
 
 pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: RawJson<'_>) -> Foreign<D> {
-    let unread = unread_member::<D>(json.get());
-    let partial_write = unread.and_then(|member| Some((leaf_id(&parse::<D>(json)?), member)));
-
-    Foreign { partial_write, ..Foreign::opaque() }
+    let write = parse::<D>(json).map(|delta| (leaf_id(&delta), json.get().into()));
+    Foreign { write, ..Foreign::opaque() }
 }
 
 /// Reads the key of a map, and the delta of its value.

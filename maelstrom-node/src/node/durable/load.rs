@@ -83,6 +83,9 @@ pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node:
 pub(crate) fn release_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
     if runtime.held_start.is_held() {
         save_within_start(fields, runtime, node)?;
+        if runtime.store.raises_version.get() {
+            runtime.store.refuse_unwritable()?;
+        }
         finish_start(&runtime.store);
 
         runtime.held_start.end();

@@ -18,7 +18,7 @@ use crate::{
         error::{Error, Result},
         wire::Pairs,
     },
-    storage::{FieldRecords, Json, Key, members::VALUE_ROOT, refuse_erasure},
+    storage::{FieldRecords, Json, Key},
 };
 
 /// How a map may differ from its records.
@@ -135,11 +135,11 @@ impl<K: Key, V: Storable> Field for DurableMap<K, V> {
         &mut self.changes.tag
     }
 
-    fn load(&mut self, value: &Json, _: &FieldRecords<'_>) -> Result<()> {
+    fn load(&mut self, value: &Json, records: &FieldRecords<'_>) -> Result<()> {
         let entries: Pairs<Vec<(K, V)>> = value.read()?;
 
         // The start replaces that value by its entries.
-        refuse_erasure::<Pairs<BTreeMap<K, V>>>(VALUE_ROOT, value.as_str())?;
+        records.refuse_unknown::<Pairs<BTreeMap<K, V>>>(value)?;
 
         self.begin_loading();
         entries.into_inner().into_iter().try_for_each(|(key, value)| self.add_loaded(key, value))
@@ -224,14 +224,14 @@ impl<K: Key, V: Storable> MapField for DurableMap<K, V> {
         let key: K = records.key_at(place)?;
 
         if records.is_place_of(place, &key) {
-            return self.add_loaded(key, records.decode(place, place, value)?);
+            return self.add_loaded(key, records.decode(place, place, value, false)?);
         }
 
         // A key that can't be written may still be read or removed.
         let own_place = records.place_of(&key).unwrap_or_default();
-        records.note_own_place(&key, place, &own_place);
+        let has_unknown_key = records.note_own_place::<K>(place, &own_place);
         self.changes.old_places.insert(key.clone(), Arc::clone(place));
-        self.add_loaded(key, records.decode(place, &own_place, value)?)
+        self.add_loaded(key, records.decode(place, &own_place, value, has_unknown_key)?)
     }
 
     fn begin_index_slice(&mut self, entries: usize) {

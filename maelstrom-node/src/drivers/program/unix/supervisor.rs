@@ -4,7 +4,7 @@ use std::{cell::Cell, env, fs::File, ops::Range, os::unix::fs::FileExt, rc::Rc, 
 
 use crate::{
     drivers::program::activity_file::{
-        ACTIVITY, FAILING_TIMERS, QUARANTINE, QUARANTINE_TIME, SIGNATURE, STORAGE, VARIABLE,
+        ACTIVITY, FAILING_TIMERS, QUARANTINE, QUARANTINE_TIME, SIGNATURE, STORAGE, UNWRITABLE, VARIABLE,
     },
     shared_state::supervision::{Supervisor, Work},
 };
@@ -60,6 +60,10 @@ impl Supervisor for ActivityFile {
 
     fn note_failing_timers(&self, json: &[u8]) {
         self.write(FAILING_TIMERS, json);
+    }
+
+    fn note_unwritable(&self, json: &[u8]) {
+        self.write(UNWRITABLE, json);
     }
 
     fn note_storage(&self, json: &[u8]) {

@@ -1,0 +1,205 @@
+//! Probes: a type deserializes a text with one edit, and what it then writes shows how it reads the edited value.
+//!
+//! A probe uses a [`Sample`], in which each long list or map is cut to one item. So its cost does not grow with the text.
+
+use std::{cell::Cell, panic};
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::tree::{Kind, MAX_DEPTH, Node};
+use crate::base::wire::write_json;
+
+/// A string that no enum has as a variant.
+pub(super) const MARKER: &str = r#""?probe?""#;
+
+/// The longest arrays and objects that a sample keeps whole. The next pair is tried if the type refuses the sample, as a tuple does.
+const KEPT_ITEMS: [(usize, usize); 4] = [(4, 48), (32, 48), (32, 512), (usize::MAX, usize::MAX)];
+/// The probes of one text may deserialize this many times its size, plus [`EXTRA_BYTES`].
+const BYTES_PER_BYTE: usize = 64;
+const EXTRA_BYTES: usize = 8 << 20;
+
+thread_local! {
+    static IS_IN_PROBE: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Deserializes a text, and serializes the value again. Returns `None` if either fails.
+pub type RoundTrip = fn(&str) -> Option<String>;
+
+/// The probes of a text have reached their limit.
+pub(super) struct Undecided;
+
+/// Runs the probes of one text.
+pub(super) struct Prober {
+    round_trip: RoundTrip,
+    remaining_bytes: Cell<usize>,
+}
+
+/// A reduced text around one value.
+pub(super) struct Sample<'s> {
+    prober: &'s Prober,
+    /// The value and those around it, the innermost first.
+    ancestors: Vec<Node<'s>>,
+    kept_items: (usize, usize),
+    /// What the type writes for the sample without an edit.
+    pub(super) output: String,
+}
+
+/// A change of the value that a [`Sample`] is made for.
+#[derive(Clone, Copy)]
+pub(super) enum Edit<'e> {
+    None,
+    Duplicate,
+    Remove,
+    Value(&'e str),
+    Key(&'e str),
+}
+
+/// The [`RoundTrip`] of a type.
+pub fn round_trip<T: Serialize + DeserializeOwned>(text: &str) -> Option<String> {
+    let mut written = Vec::new();
+
+    write_json(&mut written, &serde_json::from_str::<T>(text).ok()?).ok()?;
+    String::from_utf8(written).ok()
+}
+
+/// A user's `Deserialize` may panic at a probe. That says nothing about the data, so it is not printed.
+pub(crate) fn hide_panics_of_probes() {
+    let hook = panic::take_hook();
+
+    panic::set_hook(Box::new(move |panic| {
+        if !IS_IN_PROBE.get() {
+            hook(panic);
+        }
+    }));
+}
+
+/// Whether two texts are equal but for their order, which differs between two equal `HashSet`s.
+pub(crate) fn has_same_bytes(one: &str, other: &str) -> bool {
+    let counts = |text: &str| {
+        let mut counts = [0_usize; 256];
+        text.bytes().for_each(|byte| counts[usize::from(byte)] += 1);
+        counts
+    };
+    one == other || one.len() == other.len() && counts(one) == counts(other)
+}
+
+impl Prober {
+    pub(super) fn new(round_trip: RoundTrip, text: &str) -> Self {
+        Self {
+            round_trip,
+            remaining_bytes: Cell::new(text.len().saturating_mul(BYTES_PER_BYTE) + EXTRA_BYTES),
+        }
+    }
+
+    pub(super) fn sample<'s>(&'s self, node: Node<'s>) -> Result<Sample<'s>, Undecided> {
+        let ancestors = node.ancestors().collect();
+        let mut sample = Sample { prober: self, ancestors, kept_items: (0, 0), output: String::new() };
+
+        for kept_items in KEPT_ITEMS {
+            sample.kept_items = kept_items;
+
+            if let Some(output) = sample.probe(Edit::None)? {
+                return Ok(Sample { output, ..sample });
+            }
+        }
+        Err(Undecided)
+    }
+}
+
+impl Sample<'_> {
+    /// Returns what the type writes for the edited sample, or `None` if the type refuses it.
+    pub(super) fn probe(&self, edit: Edit<'_>) -> Result<Option<String>, Undecided> {
+        let Prober { round_trip, remaining_bytes } = self.prober;
+        if remaining_bytes.get() == 0 {
+            return Err(Undecided);
+        }
+
+        let text = self.text(edit);
+        remaining_bytes.set(remaining_bytes.get().saturating_sub(text.len()));
+
+        IS_IN_PROBE.set(true);
+        let output = panic::catch_unwind(|| round_trip(&text));
+        IS_IN_PROBE.set(false);
+        Ok(output.unwrap_or_default())
+    }
+
+    /// Returns whether the type accepts an edit, and writes the same as without it.
+    pub(super) fn ignores(&self, edit: Edit<'_>) -> Result<bool, Undecided> {
+        self.probe(edit)?.map_or(Ok(false), |output| self.is_unchanged(&output))
+    }
+
+    pub(super) fn is_unchanged(&self, output: &str) -> Result<bool, Undecided> {
+        if has_same_bytes(output, &self.output) {
+            return Ok(true);
+        }
+
+        // A default may be random, or the time. Then no two outputs are equal, and only the marker shows an effect.
+        let is_repeatable = |again: String| has_same_bytes(&again, &self.output);
+        Ok(!self.has_marker(output) && !self.probe(Edit::None)?.is_some_and(is_repeatable))
+    }
+
+    /// Whether the [`MARKER`] has reached an output, perhaps in another case.
+    pub(super) fn has_marker(&self, output: &str) -> bool {
+        let count = |text: &str| text.to_lowercase().matches("probe").count();
+        count(output) > count(&self.output)
+    }
+
+    /// Whether the type writes a string as often as the sample has it.
+    pub(super) fn keeps(&self, string: &str) -> bool {
+        self.output.matches(string).count() >= self.text(Edit::None).matches(string).count()
+    }
+
+    fn text(&self, edit: Edit<'_>) -> String {
+        let mut text = String::new();
+
+        self.write_item(&mut text, self.ancestors[0].root(), edit, 0);
+        text
+    }
+
+    /// Writes a value with its key, after a comma if it needs one.
+    fn write_item(&self, text: &mut String, node: Node<'_>, edit: Edit<'_>, depth: usize) {
+        let own_edit = if node.index == self.ancestors[0].index { edit } else { Edit::None };
+        let copies = match own_edit {
+            Edit::Remove => 0,
+            Edit::Duplicate => 2,
+            _ => 1,
+        };
+
+        for _ in 0..copies {
+            if !text.is_empty() && !text.ends_with(['{', '[']) {
+                text.push(',');
+            }
+            if !node.key().is_empty() {
+                text.extend([if let Edit::Key(key) = own_edit { key } else { node.key() }, ":"]);
+            }
+
+            match own_edit {
+                Edit::Value(value) => text.push_str(value),
+                _ => self.write_value(text, node, edit, depth),
+            }
+        }
+    }
+
+    fn write_value(&self, text: &mut String, node: Node<'_>, edit: Edit<'_>, depth: usize) {
+        let (open, close, kept_items) = match node.kind() {
+            Kind::Array if depth <= MAX_DEPTH => ('[', ']', self.kept_items.0),
+            Kind::Object if depth <= MAX_DEPTH => ('{', '}', self.kept_items.1),
+            _ => return text.push_str(node.text()),
+        };
+
+        text.push(open);
+        if node.len() <= kept_items {
+            node.children().for_each(|child| self.write_item(text, child, edit, depth + 1));
+        } else {
+            let is_child = |child: &Node<'_>| child.parent().is_some_and(|parent| parent.index == node.index);
+
+            match self.ancestors.iter().copied().find(is_child) {
+                Some(child) => self.write_item(text, child, edit, depth + 1),
+                None => {
+                    node.children().take(1).for_each(|child| self.write_item(text, child, edit, depth + 1))
+                }
+            }
+        }
+        text.push(close);
+    }
+}

@@ -1,0 +1,338 @@
+//! [`Schema`], a cache of what probes have shown about a type.
+//!
+//! Values that the type reads in the same way share a [`Class`]: all elements of a list do, and all values of a map. Each field of a struct,
+//! each position of a tuple, and each variant of a tagged enum has its own.
+
+use std::{collections::BTreeMap, fmt};
+
+use super::{
+    defaults::{FieldDefault, Step},
+    probe::{Edit, MARKER, Prober, RoundTrip, Undecided},
+    tree::{Kind, Node},
+};
+
+/// The cache is cleared if it has more classes.
+const MAX_CLASSES: usize = 1 << 14;
+/// An object with more distinct keys is treated as a map, even if it refuses duplicate keys.
+const MAX_FIELDS: usize = 512;
+/// Further variants of an enum share one class.
+const MAX_VARIANTS: usize = 128;
+/// If a field has had the same role in this many shapes, it has that role in all.
+const MAX_AGREEING_SHAPES: usize = 64;
+/// The longest tuple that serde supports.
+const MAX_TUPLE_LEN: usize = 16;
+
+/// A value that nearly every type refuses, before any code of a user sees it.
+const NESTED_PROBE: &str = r#"[{"?":[[]]}]"#;
+
+/// What probes have shown about one type.
+pub struct Schema {
+    round_trip: RoundTrip,
+    classes: Vec<Class>,
+}
+
+pub(super) type ClassId = usize;
+
+#[derive(Default)]
+pub(super) struct Class {
+    /// The class around it, and the step from there. The root has none.
+    pub(super) origin: Option<(ClassId, Step)>,
+    /// The classes of an object's fields by their keys, or of a tuple's elements by their positions.
+    fields: BTreeMap<Box<str>, ClassId>,
+    /// The class of a list's elements, or of a map's values.
+    items: Option<ClassId>,
+    is_map: bool,
+    sequence: Option<Sequence>,
+
+    /// The role of a field in each [shape](shape_of) of its object.
+    roles: BTreeMap<u64, Role>,
+    is_tag: Option<bool>,
+    /// For each value of a tag, the class of the object with that tag.
+    variants: BTreeMap<Box<str>, ClassId>,
+    pub(super) default: Option<FieldDefault>,
+
+    /// Whether the strings are known to be read without a fallback variant.
+    lacks_fallback: bool,
+    /// Whether each string or key is read as the fallback variant.
+    fallbacks: BTreeMap<Box<str>, bool>,
+}
+
+/// How a type reads a key of an object.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Role {
+    Field,
+    MapEntry,
+    Ignored,
+}
+
+/// How a type reads an array.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Sequence {
+    List,
+    /// A set or a map, which may write its items in another order.
+    Set,
+    Tuple,
+}
+
+/// Whether the type has written a key again.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Rewritten {
+    Yes,
+    No,
+    Unknown,
+}
+
+/// A [`Schema`] during the check of one text.
+pub(super) struct Learner<'s> {
+    pub(super) classes: &'s mut Vec<Class>,
+    pub(super) prober: Prober,
+}
+
+impl Schema {
+    /// Returns an empty cache for the type with this [`round_trip`](super::round_trip).
+    pub fn new(round_trip: RoundTrip) -> Self {
+        Self { round_trip, classes: Vec::new() }
+    }
+
+    /// Returns what the type writes for a text, unless it can't read or write it.
+    pub fn round_trip(&self, text: &str) -> Option<String> {
+        (self.round_trip)(text)
+    }
+
+    /// The class of the text's root is 0.
+    pub(super) fn learner(&mut self, text: &str) -> Learner<'_> {
+        if self.classes.is_empty() || self.classes.len() > MAX_CLASSES {
+            self.classes = vec![Class::default()];
+        }
+        Learner { classes: &mut self.classes, prober: Prober::new(self.round_trip, text) }
+    }
+}
+
+impl fmt::Debug for Schema {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Schema").finish_non_exhaustive()
+    }
+}
+
+impl Learner<'_> {
+    /// Returns the class of an object's variant, which is the given class unless the object has a tag.
+    pub(super) fn variant(&mut self, mut class: ClassId, object: Node<'_>) -> Result<ClassId, Undecided> {
+        for field in object.children().filter(|field| field.kind() == Kind::String) {
+            let known = self.classes[class].fields.get(field.key()).map(|known| self.classes[*known].is_tag);
+            if known == Some(Some(false)) || !may_be_variant(field.text()) {
+                continue;
+            }
+
+            let (role, tag) = self.role(class, field, Rewritten::Yes, &mut None)?;
+            if role != Role::Field || !self.is_tag(tag, field)? {
+                self.classes[tag].is_tag.get_or_insert(false);
+                continue;
+            }
+
+            if let Some(variant) = self.classes[tag].variants.get(field.text()) {
+                class = *variant;
+            } else if self.classes[tag].variants.len() < MAX_VARIANTS {
+                class = self.add(class, Step::Tag(field.key().into(), field.text().into()));
+                self.classes[tag].variants.insert(field.text().into(), class);
+            }
+        }
+        Ok(class)
+    }
+
+    /// Returns how an object of this class reads a field, and the class of that field's value. `shape` caches the object's shape.
+    pub(super) fn role(
+        &mut self,
+        class: ClassId,
+        field: Node<'_>,
+        rewritten: Rewritten,
+        shape: &mut Option<u64>,
+    ) -> Result<(Role, ClassId), Undecided> {
+        let object = &self.classes[class];
+        let known = object.fields.get(field.key()).copied();
+        let struct_field =
+            known.filter(|known| self.classes[*known].roles.values().any(|role| *role == Role::Field));
+
+        match struct_field {
+            Some(known) if rewritten == Rewritten::Yes => return Ok((Role::Field, known)),
+            None if rewritten != Rewritten::No && (object.is_map || object.fields.len() >= MAX_FIELDS) => {
+                return Ok((Role::MapEntry, self.items(class)));
+            }
+            _ => {}
+        }
+
+        // The keys of an object decide which variant of an untagged enum reads it.
+        let shape = *shape.get_or_insert_with(|| shape_of(field.parent().expect("a field is in an object")));
+        let own_class = known.unwrap_or_else(|| self.field(class, field.key()));
+
+        let roles = &self.classes[own_class].roles;
+        let agreed = || {
+            let first = roles.values().next().filter(|_| roles.len() >= MAX_AGREEING_SHAPES)?;
+            roles.values().all(|role| role == first).then_some(first)
+        };
+        let role = if let Some(role) = roles.get(&shape).or_else(agreed) {
+            *role
+        } else {
+            let role = self.probe_role(field)?;
+            self.classes[own_class].roles.insert(shape, role);
+            role
+        };
+
+        if role == Role::MapEntry {
+            self.classes[class].is_map = true;
+            return Ok((role, self.items(class)));
+        }
+        Ok((role, own_class))
+    }
+
+    /// Returns how the array that begins with this element is read. A tuple refuses a further element, and a set ignores a duplicate.
+    pub(super) fn sequence(&mut self, class: ClassId, first: Node<'_>) -> Result<Sequence, Undecided> {
+        let sequence = if let Some(sequence) = self.classes[class].sequence {
+            sequence
+        } else {
+            let sample = self.prober.sample(first)?;
+            match sample.probe(Edit::Duplicate)? {
+                None => Sequence::Tuple,
+                Some(output) if output.len() <= sample.output.len() => Sequence::Set,
+                Some(_) => Sequence::List,
+            }
+        };
+        self.classes[class].sequence = Some(sequence);
+
+        // A longer array that refuses duplicates is a set.
+        let is_long = first.parent().is_some_and(|array| array.len() > MAX_TUPLE_LEN);
+        Ok(if sequence == Sequence::Tuple && is_long { Sequence::Set } else { sequence })
+    }
+
+    pub(super) fn element(&mut self, class: ClassId, sequence: Sequence, position: usize) -> ClassId {
+        const POSITIONS: &str = "0123456789abcdef";
+
+        match sequence {
+            Sequence::Tuple => self.field(class, &POSITIONS[position..=position]),
+            Sequence::List | Sequence::Set => self.items(class),
+        }
+    }
+
+    /// Returns whether a string, or the key of a map's entry, is read as the variant with `#[serde(other)]`.
+    pub(super) fn is_fallback(
+        &mut self,
+        class: ClassId,
+        node: Node<'_>,
+        is_key: bool,
+    ) -> Result<bool, Undecided> {
+        let (name, edit) =
+            if is_key { (node.key(), Edit::Key(MARKER)) } else { (node.text(), Edit::Value(MARKER)) };
+        let class = &mut self.classes[class];
+
+        if class.lacks_fallback {
+            return Ok(false);
+        }
+        if let Some(known) = class.fallbacks.get(name) {
+            return Ok(*known);
+        }
+
+        let sample = self.prober.sample(node)?;
+        let Some(output) = sample.probe(edit)?.filter(|output| !sample.has_marker(output)) else {
+            class.lacks_fallback = true;
+            return Ok(false);
+        };
+
+        // The fallback's own name is read in the same way, but it is written again.
+        let is_fallback = sample.is_unchanged(&output)? && !sample.keeps(name);
+        if class.fallbacks.len() < MAX_FIELDS {
+            class.fallbacks.insert(name.into(), is_fallback);
+        }
+        Ok(is_fallback)
+    }
+
+    /// A derived struct refuses a duplicate of each field that it knows, also under an alias. Maps and unknown fields allow duplicates.
+    fn probe_role(&self, field: Node<'_>) -> Result<Role, Undecided> {
+        let sample = self.prober.sample(field)?;
+
+        Ok(match sample.probe(Edit::Duplicate)? {
+            None => Role::Field,
+            Some(output) if !sample.is_unchanged(&output)? => {
+                // Either a raw value has kept both, or an untagged enum has gone on to its next variant.
+                let count = |text: &str| text.matches(field.key()).count();
+                if count(&output) > count(&sample.output).max(1) { Role::MapEntry } else { Role::Field }
+            }
+            Some(_)
+                if sample.ignores(Edit::Value(NESTED_PROBE))? && sample.ignores(Edit::Value(MARKER))? =>
+            {
+                Role::Ignored
+            }
+            Some(_) => Role::MapEntry,
+        })
+    }
+
+    /// Returns whether a string selects the variant of the object around it.
+    fn is_tag(&mut self, class: ClassId, field: Node<'_>) -> Result<bool, Undecided> {
+        if let Some(is_tag) = self.classes[class].is_tag {
+            return Ok(is_tag);
+        }
+        let sample = self.prober.sample(field)?;
+
+        // A field with an enum also accepts its variant as an object. So does an adjacent tag, which has only the content beside it.
+        let has_two_fields = field.parent().is_some_and(|object| object.len() == 2);
+        let is_plain_enum =
+            !has_two_fields && sample.probe(Edit::Value(&format!("{{{}:null}}", field.text())))?.is_some();
+
+        let is_tag = if is_plain_enum {
+            false
+        } else if cfg!(panic = "abort") {
+            // A user's parser may panic at a misspelt text, which would end the process. Serde writes a tag as the first field.
+            field.parent().is_some_and(|object| object.index + 1 == field.index)
+        } else {
+            let misspelt = misspelt(field.text());
+            !sample.probe(Edit::Value(&misspelt))?.is_some_and(|output| output.contains(&misspelt))
+        };
+
+        self.classes[class].is_tag = Some(is_tag);
+        Ok(is_tag)
+    }
+
+    fn field(&mut self, class: ClassId, key: &str) -> ClassId {
+        if let Some(field) = self.classes[class].fields.get(key) {
+            return *field;
+        }
+
+        let field = self.add(class, if key.starts_with('"') { Step::Key(key.into()) } else { Step::Any });
+        self.classes[class].fields.insert(key.into(), field);
+        field
+    }
+
+    fn items(&mut self, class: ClassId) -> ClassId {
+        let items = self.classes[class].items.unwrap_or_else(|| self.add(class, Step::Any));
+        *self.classes[class].items.insert(items)
+    }
+
+    fn add(&mut self, parent: ClassId, step: Step) -> ClassId {
+        self.classes.push(Class { origin: Some((parent, step)), ..Class::default() });
+        self.classes.len() - 1
+    }
+}
+
+/// Returns an FNV-1a hash of an object's keys.
+fn shape_of(object: Node<'_>) -> u64 {
+    let bytes = object.children().flat_map(|field| field.key().bytes());
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+}
+
+/// Rules out dates, ids and prose, whose types may refuse a misspelt text as a tag does.
+fn may_be_variant(string: &str) -> bool {
+    string.len() <= 80
+        && !string.contains('\\')
+        && string.bytes().any(|byte| byte.is_ascii_alphabetic())
+        && string.bytes().filter(u8::is_ascii_digit).count() < 4
+}
+
+/// Replaces the first letter. The result is still a valid name or address, but no variant.
+fn misspelt(string: &str) -> String {
+    let position = string.find(|letter: char| letter.is_ascii_alphabetic()).unwrap_or(1);
+    let letter = match string.as_bytes()[position] {
+        b'q' => "z",
+        b'Q' => "Z",
+        b'A'..=b'Z' => "Q",
+        _ => "q",
+    };
+    [&string[..position], letter, &string[position + 1..]].concat()
+}

@@ -183,8 +183,8 @@ pub mod wrapper {
 pub mod http {
     pub use crate::{
         delivery::http::{
-            Answer, BadCall, Fields, MAX_BODY, OPENAPI_PATH, Source, check_fields, check_key_of, field,
-            idempotency_key, percent_decoded, request_members, split_target,
+            Answer, BadCall, Fields, HTTP_MARK, MAX_BODY, OPENAPI_PATH, Source, check_fields, check_key_of,
+            field, idempotency_key, percent_decoded, request_members, split_target,
         },
         drivers::program::{OPENAPI_MARK, UNFINISHED_OPENAPI},
     };

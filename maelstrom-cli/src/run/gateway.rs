@@ -61,6 +61,11 @@ impl Gateway {
             return error.into();
         }
 
+        // An older program ignores the mark, unless a flattened map takes all fields.
+        if let Some(request) = declared.filter(|request| request.known.is_some() || request.takes_mark) {
+            call.mark_as_http(request.known.is_none());
+        }
+
         if let Some(key) = key
             && let Err(error) = call.set_key(key)
         {

@@ -39,6 +39,9 @@ pub(super) struct Declared {
     pub(super) is_one_way: bool,
     /// The names of all its fields, or `None` if it may have any.
     pub(super) known: Option<Vec<String>>,
+    /// Whether the node checks the fields itself if a request is marked, although none are `known`.
+    #[serde(default)]
+    pub(super) takes_mark: bool,
 }
 
 /// A name, unless the field is flattened, and a type of Rust.

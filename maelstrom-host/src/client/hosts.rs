@@ -4,7 +4,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::{Error, RawPayload, Result, driver_api::http::check_fields};
+use maelstrom::{
+    Error, RawPayload, Result,
+    driver_api::http::{HTTP_MARK, check_fields},
+};
 
 use crate::transport::host_status::{HostStatus, KnownFields, SingleNode};
 
@@ -154,13 +157,19 @@ impl KnownHosts {
 
     /// Fails if a request over HTTP has a field that its handler does not know. Unless the service is replicated, any node may get it.
     pub(super) fn check_fields(&self, request: &RawPayload<'_>) -> Result<()> {
-        let plain = self.statuses().filter(|status| status.takes_requests && !status.is_replicated);
-        let programs =
-            self.service.iter().map(|service| &service.fields).chain(plain.map(|status| &status.fields));
-
-        programs
+        self.known_fields()
             .filter_map(|fields| fields.get(request.kind()))
             .try_for_each(|known| check_fields(request, known))
+    }
+
+    /// Whether each node that may get a request knows the [`HTTP_MARK`].
+    pub(super) fn takes_http_mark(&self) -> bool {
+        self.known_fields().all(|fields| fields.contains_key(HTTP_MARK))
+    }
+
+    fn known_fields(&self) -> impl Iterator<Item = &KnownFields> {
+        let plain = self.statuses().filter(|status| status.takes_requests && !status.is_replicated);
+        self.service.iter().map(|service| &service.fields).chain(plain.map(|status| &status.fields))
     }
 
     fn describe_service(&mut self, status: &HostStatus) {

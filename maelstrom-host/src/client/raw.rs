@@ -17,7 +17,7 @@ use maelstrom::{
     Error, ErrorCode, RawPayload, Result,
     driver_api::{
         OwnedJson,
-        http::{Answer, check_key_of},
+        http::{Answer, HTTP_MARK, check_key_of},
         wrapper::{FROM_HANDLER, OPENAPI},
     },
 };
@@ -160,6 +160,10 @@ impl RawRequest {
 
         let has_key = self.key.is_some() || service.has_cheap_keys();
         if !service.allows_retry(has_key) {
+            let marked = self.payload.strip_suffix('}').filter(|_| scope.hosts.takes_http_mark());
+            let marked = marked.map(|fields| format!(r#"{fields},"{HTTP_MARK}":true}}"#));
+            let payload = marked.as_deref().map_or(Ok(payload), serde_json::from_str)?;
+
             let mut call = scope.ctx.rpc(SERVICE, &payload).timeout(CALL_TIME);
 
             if let Some(key) = self.key {

@@ -12,7 +12,10 @@ use std::{
 use bytes::Bytes;
 use maelstrom::{
     Error, RawPayload, Result,
-    driver_api::wrapper::{ATOMIC, FIELDS, OPENAPI, PROBES, REPLICATED, TYPES},
+    driver_api::{
+        steps::Unwritable,
+        wrapper::{ATOMIC, FIELDS, OPENAPI, PROBES, REPLICATED, TYPES},
+    },
 };
 use maelstrom_admin::{GetStatus, PREFIX, Request, Status, TooOld};
 use rustix::process::Pid;

@@ -28,6 +28,7 @@ mod single;
 mod support;
 mod surroundings;
 mod tables;
+mod unknown_fields;
 mod wire;
 
 use futures_util::future::LocalBoxFuture;
@@ -63,6 +64,7 @@ fn main() -> maelstrom::Result<()> {
         single::trials(),
         tables::trials(),
         tables::losses::trials(),
+        unknown_fields::trials(),
     ];
     libtest_mimic::run(&arguments, trials.into_iter().flatten().collect()).exit()
 }

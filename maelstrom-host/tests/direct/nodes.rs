@@ -11,6 +11,7 @@ use crate::{
     awkward_keys::Library,
     copies::tills::{Broken, Cents, Euros},
     tables::{Archive, Hotel},
+    unknown_fields::{Account, Bank, FaxedAccount, Shop},
 };
 
 pub(crate) const VARIABLE: &str = "TEST_NODE";
@@ -106,6 +107,11 @@ pub(crate) fn run(name: &str) -> Result<()> {
         "replicated-euros" => maelstrom::run::<Replicated<Euros>>(),
         "replicated-cents" => maelstrom::run::<Replicated<Cents>>(),
         "replicated-broken" => maelstrom::run::<Replicated<Broken>>(),
+        "replicated-bank" => maelstrom::run::<Replicated<Bank<Account>>>(),
+        "replicated-faxed-bank" => maelstrom::run::<Replicated<Bank<FaxedAccount>>>(),
+        "bank" => maelstrom::run::<Bank<Account>>(),
+        "faxed-bank" => maelstrom::run::<Bank<FaxedAccount>>(),
+        "shop" => maelstrom::run::<Shop>(),
         "durable" => maelstrom::run::<Counter>(),
         _ => run_by_hand(name == "talker"),
     }

@@ -182,7 +182,7 @@ impl fmt::Display for Advice<'_> {
 /// Returns the fields of a message that no parameter of its handler reads.
 fn unread_fields<'p>(handled: &Handled, payload: &'p RawPayload<'_>) -> Vec<&'p str> {
     let reads = |field: &Field, name: &str| match field.presence {
-        Presence::Flattened => (field.inner_names)().contains(&name),
+        Presence::Flattened => (field.inner_names)().names.contains(&name),
         Presence::Required | Presence::Optional => field.name == name || field.aliases.contains(&name),
     };
     let names = payload.texts().map(|(name, _)| name);

@@ -177,3 +177,103 @@ fn a_typed_client_with_a_key_may_send_unknown_fields() {
 
     assert_eq!(node.request(keyed).unwrap()["type"], "book_ok");
 }
+
+#[derive(Serialize, Deserialize)]
+struct Line {
+    #[serde(alias = "name")]
+    item: String,
+    count: Option<u64>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    notes: BTreeMap<String, Value>,
+    state: Option<State>,
+}
+
+#[derive(Serialize, Deserialize)]
+enum State {
+    Open,
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "kind")]
+enum Command {
+    Order { count: Option<u64> },
+    Cancel { line: Option<Line> },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "kind")]
+struct Parcel {
+    line: Option<Line>,
+}
+
+#[derive(Default)]
+struct Shop;
+
+#[maelstrom::node]
+impl Shop {
+    #[rpc]
+    fn order(_lines: &[Line], _year: Option<u64>) {}
+
+    #[rpc]
+    fn command(_year: Option<u64>, #[field(flatten)] _command: Command) {}
+
+    #[rpc]
+    fn ship(#[field(flatten)] _parcel: Parcel) {}
+
+    #[rpc(deny_unknown_fields)]
+    fn ship_strictly(#[field(flatten)] _parcel: Parcel) {}
+
+    #[rpc(reply(labels))]
+    fn label(#[field(flatten)] labels: BTreeMap<String, u64>) -> usize {
+        labels.len()
+    }
+}
+
+#[test]
+fn a_request_over_http_may_have_no_unknown_field_at_any_depth() {
+    let lines = |line: Value| json!({"type": "order", "lines": [{"item": "tea"}, line]});
+    let cases = [
+        (
+            lines(json!({"item": "tea", "cuont": 5})),
+            Some("`lines[].cuont`, the nearest known one is `count`"),
+        ),
+        (lines(json!({"item": "tea", "count": 5, "state": null, "x": 0})), Some("`lines[].x`")),
+        (lines(json!({"name": "tea", "cuont": null, "notes": {}, "state": "Lost"})), None),
+        (lines(json!({"item": "tea", "notes": {"any": {"thing": 1}}})), None),
+        (json!({"type": "order", "lines": [], "yaer": null}), None),
+        (json!({"type": "command", "kind": "Order", "count": 5, "year": 1}), None),
+        (
+            json!({"type": "command", "kind": "Order", "cuont": 5}),
+            Some("`cuont`, the nearest known one is `count`"),
+        ),
+        (json!({"type": "command", "kind": "Cancel", "line": null, "count": 5}), Some("`count`")),
+        (json!({"type": "ship", "kind": "Parcel"}), None),
+        (json!({"type": "ship_strictly", "kind": "Parcel"}), None),
+        (json!({"type": "ship", "kind": "Letter"}), Some("`kind`, the nearest known one is `line`")),
+        (
+            json!({"type": "ship", "line": {"item": "tea", "sate": "Open"}}),
+            Some("`line.sate`, the nearest known one is `state`"),
+        ),
+        (json!({"type": "label", "a": 1}), None),
+    ];
+    let mut node = start::<Shop>();
+
+    for (plain, unknown) in cases {
+        let keyed = json!({"type": "$once", "key": plain.to_string(), "http": true, "request": plain});
+        let mut marked = plain.clone();
+        marked["$http"] = true.into();
+        let expected =
+            unknown.map(|unknown| format!("`{}`: unknown field {unknown}", plain["type"].as_str().unwrap()));
+
+        for request in [keyed, marked] {
+            assert_eq!(
+                node.request(&request).err().map(|error| error.text().to_owned()),
+                expected,
+                "{request}"
+            );
+        }
+        node.request(&plain).unwrap();
+    }
+}

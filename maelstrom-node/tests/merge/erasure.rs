@@ -138,7 +138,7 @@ impl Pair {
 fn refusal(member: &str) -> String {
     format!(
         "a change of the gossiped field `depot` would erase `{member}`, which this program does not know: run the program that has \
-         written it, or give the type that member"
+         written it, or give the type that field or variant"
     )
 }
 
@@ -285,4 +285,80 @@ fn a_reliable_message_that_would_erase_is_neither_acknowledged_nor_half_stored()
         assert!(stored.log().is_empty());
     }
     assert_eq!(stored.part("$reliable/held").keys().collect::<Vec<_>>(), ["n1"]);
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct NewerParcel {
+    weight: f32,
+    #[serde(default)]
+    is_lost: bool,
+    limit: Option<u64>,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+enum Status {
+    #[serde(alias = "Settled")]
+    Paid,
+    #[serde(other)]
+    Unknown,
+}
+
+/// Lets a newer node write a value, and returns the refusal of an older one that then overwrites it.
+fn overwrite<Old: Content, New: Content>(place: usize, newer: New, older: Old) -> Option<String> {
+    let mut new = TestNode::<Holder<New>>::new("n2", NODES);
+    new.state_mut().parcels(place).entry(0).set(newer);
+
+    let mut old = TestNode::<Holder<Old>>::new("n1", NODES);
+    for _ in 0..10 {
+        old.advance(ms(100));
+        new.advance(ms(100));
+        old.sent().into_iter().for_each(|message| new.send("n1", message.body.payload));
+        new.sent().into_iter().for_each(|message| old.send("n2", message.body.payload));
+    }
+    old.restart();
+
+    let result = catch_unwind(AssertUnwindSafe(|| old.state_mut().parcels(place).entry(0).set(older)));
+    result.err().map(|panic| *panic.downcast().unwrap())
+}
+
+#[test]
+fn a_new_field_may_be_dropped_only_while_it_has_its_default() {
+    for place in 0..3 {
+        let overwrite =
+            |is_lost, limit| overwrite(place, NewerParcel { weight: 1.5, is_lost, limit }, Parcel::default());
+
+        assert_eq!(overwrite(false, None), None);
+        assert_eq!(overwrite(true, None), Some(refusal("is_lost")));
+        assert_eq!(overwrite(false, Some(0)), Some(refusal("limit")));
+    }
+}
+
+#[test]
+fn a_variant_that_is_read_as_the_fallback_is_never_overwritten() {
+    for place in 0..3 {
+        for (variant, is_refused) in [("Refunded", true), ("Settled", false), ("Unknown", false)] {
+            assert_eq!(overwrite(place, json!(variant), Status::Paid), is_refused.then(|| refusal("value")));
+        }
+    }
+}
+
+#[test]
+fn a_start_names_the_gossiped_values_that_it_cannot_overwrite() {
+    let mut pair = Pair::new();
+    for (place, value) in
+        [(0, json!({"owner": "ann"})), (1, json!({"owner": "bob"})), (2, json!({"owner": null}))]
+    {
+        pair.write_new(place, 0, value);
+    }
+    let mut stored = Snapshot::default();
+    stored.apply(&pair.new.writes());
+
+    let mut engine = Engine::<Holder<Parcel>>::new((), EngineOptions::new(0).stored(stored));
+    let mut output = Output::default();
+    let init = json!({"type": "init", "msg_id": 1, "node_id": "n2", "node_ids": NODES});
+    engine.receive_str(ms(0), &json!({"src": "c1", "dest": "n2", "body": init}).to_string());
+    engine.take_output(&mut output);
+
+    let expected = "can't change 2 entries of `depot`, because its program does not know `owner`";
+    assert!(output.logs.iter().any(|line| line.text.contains(expected)), "{:?}", output.logs);
 }

@@ -200,15 +200,27 @@ pub(crate) fn empty_is_null<T: Serialize + Deserialize<'static>>() -> Option<boo
 
 /// Returns the names of a struct's fields or of an enum's variants. Types that take any name declare none.
 pub fn declared_names<T: DeserializeOwned>() -> &'static [&'static str] {
-    let mut names = DeclaredNames(&[]);
-    // This always fails, after the type has said what it expects.
-    let _ = T::deserialize(&mut names);
-    names.0
+    declared_type::<T>().names
 }
 
-struct DeclaredNames(&'static [&'static str]);
+/// Returns what a type tells its deserializer.
+pub(crate) fn declared_type<T: DeserializeOwned>() -> DeclaredType {
+    let mut declared = DeclaredType::default();
+    // This always fails, after the type has said what it expects.
+    let _ = T::deserialize(&mut declared);
+    declared
+}
 
-impl<'de> Deserializer<'de> for &mut DeclaredNames {
+/// The names in a struct or an enum.
+#[derive(Debug, Default)]
+pub struct DeclaredType {
+    /// Its [`declared_names`].
+    pub(crate) names: &'static [&'static str],
+    /// The name of a struct. With `#[serde(tag = "…")]`, the struct writes this name in a field that it does not declare.
+    pub(crate) struct_name: Option<&'static str>,
+}
+
+impl<'de> Deserializer<'de> for &mut DeclaredType {
     type Error = ValueError;
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, ValueError> {
@@ -229,21 +241,22 @@ impl<'de> Deserializer<'de> for &mut DeclaredNames {
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
-        _: &str,
+        name: &'static str,
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ValueError> {
-        self.0 = fields;
+        *self = DeclaredType { names: fields, struct_name: Some(name) };
         self.deserialize_any(visitor)
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
         self,
-        name: &'static str,
+        _: &str,
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ValueError> {
-        self.deserialize_struct(name, variants, visitor)
+        self.names = variants;
+        self.deserialize_any(visitor)
     }
 
     forward_to_deserialize_any! {

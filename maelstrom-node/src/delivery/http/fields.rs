@@ -1,32 +1,79 @@
 //! Over HTTP, a request may have only the fields that its handler knows.
 //!
-//! A server checks that with the names that the node has declared, so also a one-way message gets its refusal, and a node gets nothing that it
-//! did not get before. A failover can take a retry to another program. So the gateway also [marks](FROM_HTTP) each request that has a key,
-//! and the node checks again.
+//! A server checks the top level with the names that the node has declared, so also a one-way message gets its refusal. Only the node's types
+//! know the nested fields, and a failover can take a retry to another program. So the server also marks each request, with [`FROM_HTTP`] or
+//! [`HTTP_MARK`], and the node checks again. An unknown field that is `null` holds no data, so it is accepted.
 
-use crate::base::{
-    error::{Error, Result},
-    limits::shortened,
-    wire::RawPayload,
+use crate::{
+    base::{
+        error::{Error, Result},
+        limits::shortened,
+        wire::RawPayload,
+    },
+    storage::unknown_fields::{Comparison, Defaults, RoundTrip, Schema, Unknown, UnknownKind},
 };
 
 /// The field of a `$once` whose request has come over HTTP. It stands beside the request, so it is no part of the digest or of a flattened
 /// map, and older nodes ignore it.
 pub(crate) const FROM_HTTP: &str = "http";
 
+/// The field that marks any other request as one over HTTP. The engine removes it. An older node would pass it to a flattened map, so a node
+/// declares this name to say that it knows the mark.
+pub const HTTP_MARK: &str = "$http";
+
+/// What precedes the JSON of a flattened struct's name among the known fields. That name is the value of the struct's tag, whose key serde does
+/// not declare.
+pub(crate) const TAG_PREFIX: &str = "$tag=";
+
 /// Fails if a request has a field that is not among the known ones.
 pub fn check_fields(request: &RawPayload<'_>, known: &[impl AsRef<str>]) -> Result<()> {
-    let Some(name) = request.first_unknown(known) else { return Ok(()) };
+    let known_names = || known.iter().map(AsRef::as_ref);
+    let is_tag = |value: &str| known_names().any(|known| known.strip_prefix(TAG_PREFIX) == Some(value));
 
+    let Some((name, _)) = request.unknown_fields(known).find(|(_, value)| *value != "null" && !is_tag(value))
+    else {
+        return Ok(());
+    };
+
+    let names = known_names().filter(|known| !known.starts_with(TAG_PREFIX));
+    let hint = nearest_hint(name, names).unwrap_or_else(|| ", there are no fields".to_owned());
+    Err(unknown_field(request.kind(), name, &hint))
+}
+
+/// Fails if a parameter's text has a field that its type does not read. A flattened parameter has an empty `name`.
+pub(crate) fn check_nested_fields(kind: &str, name: &str, text: &str, round_trip: RoundTrip) -> Result<()> {
+    // The handler reports a value that it can't read.
+    let Some(own) = text.contains('{').then(|| round_trip(text)).flatten() else { return Ok(()) };
+
+    // A variant with `#[serde(other)]` is meant to take any name.
+    let texts = Comparison { given: text, own: &own, defaults: &Defaults::default() };
+    let Some(Unknown { path, kind: unknown }) = Schema::new(round_trip).first_unknown_field(texts) else {
+        return Ok(());
+    };
+
+    let UnknownKind::Field { missing } = unknown else {
+        return Err(Error::malformed_request(format_args!(
+            "`{kind}`: the request is too complex to check for unknown fields"
+        )));
+    };
+    let key = path.rsplit('.').next().unwrap_or_default();
+    let hint = nearest_hint(key, missing.iter().map(String::as_str)).unwrap_or_default();
+
+    let path = if name.is_empty() { path.strip_prefix('.').unwrap_or(&path) } else { &path };
+    Err(unknown_field(kind, &format!("{name}{path}"), &hint))
+}
+
+fn nearest_hint<'k>(name: &str, known: impl Iterator<Item = &'k str>) -> Option<String> {
     // That also bounds the time of the comparisons.
     let name = shortened(name);
-    let nearest = known.iter().map(AsRef::as_ref).min_by_key(|known| distance(&name, known));
 
-    let hint = match nearest {
-        Some(nearest) => format!("the nearest known one is `{nearest}`"),
-        None => "there are no fields".to_owned(),
-    };
-    Err(Error::malformed_request(format_args!("`{}`: unknown field `{name}`, {hint}", request.kind())))
+    known
+        .min_by_key(|known| distance(&name, known))
+        .map(|nearest| format!(", the nearest known one is `{nearest}`"))
+}
+
+fn unknown_field(kind: &str, name: &str, hint: &str) -> Error {
+    Error::malformed_request(format_args!("`{kind}`: unknown field `{}`{hint}", shortened(name)))
 }
 
 /// Returns the least number of letters to add, remove, replace or swap with their neighbours. Case does not count.

@@ -11,10 +11,10 @@ mod head;
 
 #[cfg(feature = "schemars")]
 pub(crate) use self::answer::ERROR_STATUSES;
-pub(crate) use self::fields::{FROM_HTTP, distance};
+pub(crate) use self::fields::{FROM_HTTP, TAG_PREFIX, check_nested_fields, distance};
 pub use self::{
     answer::Answer,
     body::{BadCall, Fields, MAX_BODY, check_key_of, field, request_members},
-    fields::check_fields,
+    fields::{HTTP_MARK, check_fields},
     head::{OPENAPI_PATH, Source, idempotency_key, percent_decoded, split_target},
 };

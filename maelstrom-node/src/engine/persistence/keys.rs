@@ -10,7 +10,7 @@ use crate::{
         wire::{Body, RawMessage},
     },
     delivery::{
-        http::{FROM_HTTP, check_fields},
+        http::{FROM_HTTP, HTTP_MARK},
         idempotency::{Digest, KEYED, Key, KeyedRequest},
     },
     engine::{any_engine::AnyEngine, hosting, probes},
@@ -57,10 +57,9 @@ impl AnyEngine {
             return runtime.refuse_client(&inner);
         }
 
-        // The gateway has checked against a program that may have ended since. Like its refusal, this one leaves the key unused.
-        if message.body.payload.text(FROM_HTTP) == Some("true")
-            && let Some(known) = self.messages.fields_over_http(inner.kind())
-            && let Err(error) = check_fields(&inner.body.payload, &known)
+        // Like the gateway's refusal, this one leaves the key unused.
+        if (inner.body.payload.remove(HTTP_MARK) || message.body.payload.text(FROM_HTTP) == Some("true"))
+            && let Err(error) = self.messages.check_fields_over_http(&inner.body.payload)
         {
             return refuse(error);
         }

@@ -90,7 +90,8 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// they remove a key from a map, that also removes the data under the key that they cannot read. Changing the type of a value is never
 /// compatible.
 ///
-/// **An old node can't overwrite a value with a field that it does not know,** unless that field is `null`. Setting such a
+/// **An old node can't overwrite a value with a field that it does not know,** unless that field has its default. Nor can it
+/// overwrite a variant that it reads through `#[serde(other)]`. Setting such a
 /// [`Register`](crate::gossip::Register) panics, names the field, and changes nothing. To let old nodes go on writing, give a new field a
 /// `Register` of its own in a `Merge` struct. A write that a node has not received, or can't read at all, is concurrent with its own, so the
 /// later one wins.

@@ -4,18 +4,23 @@
 
 use std::marker::PhantomData;
 
-use serde::de::DeserializeOwned;
+use serde::{Serialize, de::DeserializeOwned};
 
-use crate::base::wire::declared_names;
+use crate::{
+    base::wire::{DeclaredType, declared_type},
+    storage::unknown_fields::{RoundTrip, round_trip},
+};
 
 /// The lines of a doc comment.
 pub(crate) type Docs = &'static [&'static str];
 
 /// Returns the names of a type's fields or variants, or none if it takes any name.
-pub(crate) type InnerNames = fn() -> &'static [&'static str];
+pub(crate) type InnerNames = fn() -> DeclaredType;
 
 /// The inner names of a field that is not flattened.
-pub const NO_NAMES: InnerNames = || &[];
+pub const NO_NAMES: InnerNames = DeclaredType::default;
+/// The value of a field is not searched for unknown fields.
+pub const NO_ROUND_TRIP: Option<RoundTrip> = None;
 
 /// A type of message that has a handler.
 #[derive(Debug)]
@@ -71,6 +76,8 @@ pub struct Field {
     pub docs: Docs,
     pub presence: Presence,
     pub inner_names: InnerNames,
+    /// Finds the unknown fields within the value, in a request over HTTP.
+    pub round_trip: Option<RoundTrip>,
     /// Unlike the macro, it sees through aliases and type parameters.
     pub type_name: fn() -> &'static str,
     pub has_own_encoding: bool,
@@ -101,6 +108,7 @@ pub struct TypeOf<T: ?Sized>(PhantomData<T>);
 pub trait AnyType {
     const PRESENCE: Presence = Presence::Required;
     const INNER_NAMES: InnerNames = NO_NAMES;
+    const ROUND_TRIP: Option<RoundTrip> = NO_ROUND_TRIP;
 
     #[cfg(feature = "schemars")]
     const SCHEMA: SchemaSource = SchemaSource(None);
@@ -111,7 +119,15 @@ pub trait AnyType {
 impl<T: ?Sized> AnyType for TypeOf<T> {}
 
 impl<T: DeserializeOwned> TypeOf<T> {
-    pub const INNER_NAMES: InnerNames = declared_names::<T>;
+    pub const INNER_NAMES: InnerNames = declared_type::<T>;
+}
+
+impl<T: Serialize + DeserializeOwned> TypeOf<T> {
+    pub const ROUND_TRIP: Option<RoundTrip> = Some(round_trip::<T>);
+}
+
+impl<T: Serialize + DeserializeOwned> TypeOf<[T]> {
+    pub const ROUND_TRIP: Option<RoundTrip> = Some(round_trip::<Vec<T>>);
 }
 
 impl<T> TypeOf<Option<T>> {

@@ -6,11 +6,13 @@ use super::{
     Description, Entry,
     declared::{Field, Presence},
 };
+use crate::delivery::http::HTTP_MARK;
 
 impl Description {
     /// Returns a line of JSON for each message: `{"type":"read","fields":[["key","u64"]],"is_one_way":false,"known":["key"]}`.
     ///
-    /// In `fields`, optional ones are left out, and a flattened one has `null` for its name. `known` is `null` if it may have any field.
+    /// In `fields`, optional ones are left out, and a flattened one has `null` for its name. `known` is `null` if only the node can check the
+    /// fields. Such a line also has `"takes_mark":true`, since the node knows the [`HTTP_MARK`].
     pub(crate) fn for_clients(&self) -> String {
         self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
     }
@@ -46,10 +48,14 @@ impl Description {
         entries.map(|entry| (entry.kind.as_str(), entry.handled.reply.is_none())).collect()
     }
 
-    /// Returns an object with the fields that each type may have over HTTP. It leaves out the types that may have any.
+    /// Returns an object with the fields that each type may have over HTTP. It leaves out the types that only the node can check, and
+    /// has the key [`HTTP_MARK`].
     pub(crate) fn fields_for_clients(&self) -> Value {
         let entries = self.entries.iter().filter(|entry| !entry.is_peers_only);
-        entries.filter_map(|entry| Some((entry.kind.as_str(), entry.fields_over_http.as_deref()?))).collect()
+        let lists =
+            entries.filter_map(|entry| Some((entry.kind.as_str(), entry.fields_over_http.as_deref()?)));
+
+        lists.chain([(HTTP_MARK, &[][..])]).collect()
     }
 }
 
@@ -58,8 +64,9 @@ fn line(Entry { kind, handled, fields_over_http, .. }: &Entry) -> String {
     let fields = needed(handled.message.fields);
     let is_one_way = handled.reply.is_none();
     let known = Value::from(fields_over_http.as_deref());
+    let mark = if known.is_null() { r#","takes_mark":true"# } else { "" };
 
-    format!("{{\"type\":{kind},\"fields\":{fields},\"is_one_way\":{is_one_way},\"known\":{known}}}\n")
+    format!("{{\"type\":{kind},\"fields\":{fields},\"is_one_way\":{is_one_way},\"known\":{known}{mark}}}\n")
 }
 
 fn needed(fields: &[Field]) -> Value {

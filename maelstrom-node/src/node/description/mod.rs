@@ -64,7 +64,7 @@ struct Entry {
     #[cfg(feature = "schemars")]
     allowed_fields: Option<Vec<&'static str>>,
     /// `None` if a flattened value gets all other fields.
-    fields_over_http: Option<Vec<&'static str>>,
+    fields_over_http: Option<Vec<String>>,
 }
 
 impl Description {
@@ -98,7 +98,7 @@ impl Description {
                 None => self.entries.push(Entry {
                     #[cfg(feature = "schemars")]
                     allowed_fields: node.allowed_fields(&kind).map(|names| names.to_vec()),
-                    fields_over_http: node.fields_over_http(&kind).map(|names| names.to_vec()),
+                    fields_over_http: node.fields_over_http(&kind),
                     kind,
                     handled,
                     docs: handled.docs,

@@ -9,8 +9,9 @@ use crate::{
     base::{
         error::{Error, Result},
         limits::shortened,
-        wire::RawPayload,
+        wire::{DeclaredType, RawPayload},
     },
+    delivery::http::{self, TAG_PREFIX},
     node::description::declared::{Field, Presence},
 };
 
@@ -20,6 +21,10 @@ type Names = SmallVec<&'static str, 16>;
 #[derive(Default)]
 struct Known {
     names: Names,
+    /// The names of the flattened structs, which are the values of their tags.
+    tag_values: Vec<&'static str>,
+    /// The parameters of the handler that runs, which may override others.
+    parameters: Option<&'static [Field]>,
     denies_others: bool,
     /// Whether a flattened value, such as a map, gets all other fields.
     takes_others: bool,
@@ -46,28 +51,71 @@ impl Messages {
 
     /// Fails if a message has a field that its handler denies.
     pub(crate) fn check_fields(&self, payload: &RawPayload<'_>) -> Result<()> {
-        let Some(allowed) = self.allowed_fields(payload.kind()) else { return Ok(()) };
+        let known = self.known(payload.kind());
+        if !known.denies_others || !known.is_closed() {
+            return Ok(());
+        }
 
-        match payload.first_unknown(&allowed) {
-            Some(name) => Err(unknown_field(payload.kind(), name, &allowed)),
+        match payload.unknown_fields(&known.names).find(|(_, value)| !known.is_tag(value)) {
+            Some((name, _)) => Err(unknown_field(payload.kind(), name, &known.names)),
             None => Ok(()),
         }
     }
 
+    /// Fails if a request over HTTP has a field that its handler does not read, at any depth.
+    pub(crate) fn check_fields_over_http(&self, payload: &RawPayload<'_>) -> Result<()> {
+        let known = self.known(payload.kind());
+        if known.is_closed() {
+            http::check_fields(payload, &known.for_servers())?;
+        }
+
+        let parameters = known.parameters.unwrap_or_default();
+        let takes_others =
+            |field: &&Field| field.presence == Presence::Flattened && (field.inner_names)().names.is_empty();
+
+        for field in parameters {
+            let Some(round_trip) = field.round_trip else { continue };
+            let check =
+                |name: &str, text: &str| http::check_nested_fields(payload.kind(), name, text, round_trip);
+
+            if let Some(name) =
+                field.aliases.iter().chain([&field.name]).find(|name| payload.text(name).is_some())
+                && (field.presence != Presence::Flattened || name.starts_with('$'))
+            {
+                check(name, payload.text(name).unwrap_or_default())?;
+            } else if takes_others(&field) {
+                // If two parameters get the same fields, neither has to read them all.
+                if parameters.iter().filter(takes_others).count() == 1 {
+                    let others =
+                        payload.unknown_fields(&known.names).filter(|(_, value)| !known.is_tag(value));
+                    check("", &object_of(others))?;
+                }
+            } else if field.presence == Presence::Flattened {
+                let names = (field.inner_names)().names;
+                check("", &object_of(payload.texts().filter(|(name, _)| names.contains(name))))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the fields that a message type may have besides those of the runtime, or `None` if it may have any.
+    #[cfg(feature = "schemars")]
     pub(crate) fn allowed_fields(&self, kind: &str) -> Option<Names> {
-        self.fields_of(kind, Known::default())
+        let known = self.known(kind);
+        (known.denies_others && known.is_closed()).then_some(known.names)
     }
 
-    /// Returns the same for a request over HTTP, which needs no option.
-    pub(crate) fn fields_over_http(&self, kind: &str) -> Option<Names> {
-        self.fields_of(kind, Known { denies_others: true, ..Known::default() })
+    /// Returns what a server needs to [check](http::check_fields) a request over HTTP, or `None` if only the node can check it.
+    pub(crate) fn fields_over_http(&self, kind: &str) -> Option<Vec<String>> {
+        let known = self.known(kind);
+        known.is_closed().then(|| known.for_servers())
     }
 
-    fn fields_of(&self, kind: &str, mut known: Known) -> Option<Names> {
-        let has_handler = self.add_known(kind, &mut known);
+    fn known(&self, kind: &str) -> Known {
+        let mut known = Known::default();
 
-        (has_handler && known.denies_others && !known.takes_others).then_some(known.names)
+        self.add_known(kind, &mut known);
+        known
     }
 
     /// Returns whether the type has a handler.
@@ -75,6 +123,7 @@ impl Messages {
         let own = self.own(kind);
         if let Some(handled) = own {
             known.denies_others |= handled.denies_unknown_fields;
+            known.parameters.get_or_insert(handled.message.fields);
             handled.message.fields.iter().for_each(|field| known.add(field));
         }
 
@@ -90,9 +139,27 @@ impl Messages {
 }
 
 impl Known {
+    /// Whether the type has a handler, and that handler names all of its fields.
+    fn is_closed(&self) -> bool {
+        self.parameters.is_some() && !self.takes_others
+    }
+
+    fn is_tag(&self, value: &str) -> bool {
+        value
+            .strip_prefix('"')
+            .and_then(|name| name.strip_suffix('"'))
+            .is_some_and(|name| self.tag_values.contains(&name))
+    }
+
+    fn for_servers(&self) -> Vec<String> {
+        let tags = self.tag_values.iter().map(|name| format!("{TAG_PREFIX}\"{name}\""));
+        self.names.iter().map(|name| (*name).to_owned()).chain(tags).collect()
+    }
+
     fn add(&mut self, field: &Field) {
         if field.presence == Presence::Flattened {
-            let names = (field.inner_names)();
+            let DeclaredType { names, struct_name } = (field.inner_names)();
+            self.tag_values.extend(struct_name);
             self.takes_others |= names.is_empty();
             self.names.extend(names);
         } else {
@@ -100,6 +167,13 @@ impl Known {
             self.names.extend(field.aliases);
         }
     }
+}
+
+/// Joins names and texts of values.
+fn object_of<'f>(fields: impl Iterator<Item = (&'f str, &'f str)>) -> String {
+    let fields: Vec<String> =
+        fields.map(|(name, text)| format!("{}:{text}", serde_json::Value::from(name))).collect();
+    format!("{{{}}}", fields.join(","))
 }
 
 /// Begins like serde's error, which the test of an upgrade recognises.

@@ -11,13 +11,13 @@ use crate::storage::members::unquoted;
 /// A value of the given text that the type does not read.
 pub(super) struct Loss<'t> {
     pub(super) node: Node<'t>,
-    cause: Cause,
+    pub(super) cause: Cause,
     /// The object with the unknown field, or the string with the unknown variant, in the type's own text.
     pub(super) holder: Place<'t>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Cause {
+pub(super) enum Cause {
     Field,
     Variant,
     Undecided,
@@ -56,10 +56,6 @@ pub(super) fn find<'t>(
 }
 
 impl Loss<'_> {
-    pub(super) fn is_undecided(&self) -> bool {
-        self.cause == Cause::Undecided
-    }
-
     /// The path begins at the value with this offset.
     pub(super) fn describe(&self, offset: usize) -> Unknown {
         let kind = match self.cause {

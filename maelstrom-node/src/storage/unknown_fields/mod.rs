@@ -24,7 +24,10 @@ pub use self::{
     probe::{RoundTrip, round_trip},
     schema::Schema,
 };
-use self::{finder::Loss, tree::Tree};
+use self::{
+    finder::{Cause, Loss},
+    tree::Tree,
+};
 
 /// Data that is lost when a text is deserialized and serialized again.
 #[derive(Debug, PartialEq)]
@@ -71,6 +74,14 @@ impl Schema {
         distinct.take(limit).map(|loss| loss.describe(0)).collect()
     }
 
+    /// Returns the first unknown data that is no variant.
+    pub(crate) fn first_unknown_field(&mut self, texts: Comparison<'_>) -> Option<Unknown> {
+        let (given, own) = (Tree::parse(texts.given), Tree::parse(texts.own));
+        let losses = finder::find(self, given.root(), own.root(), texts.defaults);
+
+        losses.iter().find(|loss| loss.cause != Cause::Variant).map(|loss| loss.describe(0))
+    }
+
     /// Returns whether a text has any unknown data.
     pub(crate) fn has_unknown(&mut self, texts: Comparison<'_>) -> bool {
         let (given, own) = (Tree::parse(texts.given), Tree::parse(texts.own));
@@ -83,7 +94,7 @@ impl Schema {
         let (given, own) = (Tree::parse(texts.given), Tree::parse(texts.own));
         let losses = finder::find(self, given.root(), own.root(), texts.defaults);
 
-        let is_within = |loss: &&Loss<'_>| loss.is_undecided() || loss.node.span().start >= start;
+        let is_within = |loss: &&Loss<'_>| loss.cause == Cause::Undecided || loss.node.span().start >= start;
         losses.iter().find(is_within).map(|loss| loss.describe(start))
     }
 

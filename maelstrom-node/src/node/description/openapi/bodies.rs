@@ -129,7 +129,7 @@ impl Flattened<'_> {
     fn of_unknown(&self, mut schema: Map<String, Value>) -> Value {
         schema.retain(|keyword, _| keyword == "$comment");
 
-        match (self.field.inner_names)() {
+        match (self.field.inner_names)().names {
             [] => merged(open(), &schema.into()),
             names => names
                 .iter()

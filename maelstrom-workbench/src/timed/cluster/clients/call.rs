@@ -1,7 +1,7 @@
 //! A request from outside, and its outcome. Values pass as text, so that no number is rounded.
 
 use maelstrom::driver_api::{
-    http::{Answer, BadCall, Fields, check_fields, check_key_of, field, request_members},
+    http::{Answer, BadCall, Fields, HTTP_MARK, check_fields, check_key_of, field, request_members},
     once::KEYED,
 };
 use serde::Deserialize;
@@ -65,6 +65,13 @@ impl Call {
     pub fn check_fields(&self, known: &[String]) -> maelstrom::Result<()> {
         let body = format!("{{{}}}", self.members);
         check_fields(&serde_json::from_str(&body)?, known)
+    }
+
+    /// Asks the node to check the fields within its values too, before the call gets a key. `is_flattened` says that the top level has such fields.
+    pub fn mark_as_http(&mut self, is_flattened: bool) {
+        if !self.is_one_way && (is_flattened || self.members.contains('{')) {
+            self.members = format!(r#"{},"{HTTP_MARK}":true"#, self.members);
+        }
     }
 
     /// Gives it an idempotency key.

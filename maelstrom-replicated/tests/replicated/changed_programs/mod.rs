@@ -1,6 +1,9 @@
 //! Generated pairs of programs that add, rename, drop and retype fields and members, under upgrades, failovers and rollbacks.
 //!
-//! After each step, every acknowledged value is there, and whatever has refused a start or a write has named its reason.
+//! After each step, every acknowledged value is there, and whatever has refused a start or a write has named its reason. A compatible
+//! change is never refused.
+
+mod attributes;
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -96,6 +99,8 @@ program!(OneValue { items: Durable<BTreeMap<u8, E>> = "items" }, atomic, durable
 #[derive(Clone, Copy)]
 struct Program {
     name: &'static str,
+    /// The type of its entries, if it stores them in the map `items`. Two such programs with the same type are compatible.
+    entry_of_items: Option<&'static str>,
     start_bare: fn(&mut Rig, &'static str, &[&str]) -> Value,
     start_member: fn(&mut Rig, &'static str, &[&str]) -> Value,
     unstarted: fn() -> UnstartedNode,
@@ -106,6 +111,7 @@ impl Program {
     fn of<S: Node<Config = ()>>() -> Self {
         Self {
             name: std::any::type_name::<S>(),
+            entry_of_items: None,
             start_bare: Rig::try_start::<S>,
             start_member: Rig::try_start::<Replicated<S>>,
             unstarted: || UnstartedNode::new::<S>(()),
@@ -115,11 +121,13 @@ impl Program {
 
     fn draw(rng: &mut ChaCha8Rng) -> Self {
         fn with<E: Entry>() -> [Program; 6] {
+            let with_items =
+                |program| Program { entry_of_items: Some(std::any::type_name::<E>()), ..program };
             [
-                Program::of::<Base<E>>(),
-                Program::of::<NotAtomic<E>>(),
-                Program::of::<Added<E>>(),
-                Program::of::<Renamed<E>>(),
+                with_items(Program::of::<Base<E>>()),
+                with_items(Program::of::<NotAtomic<E>>()),
+                with_items(Program::of::<Added<E>>()),
+                with_items(Program::of::<Renamed<E>>()),
                 Program::of::<Forgetful<E>>(),
                 Program::of::<OneValue<E>>(),
             ]
@@ -248,6 +256,11 @@ impl Case {
             );
         }
         self.refusals.iter().for_each(|text| assert_is_named(text));
+
+        if matches!(self.pair.map(|program| program.entry_of_items), [Some(one), Some(other)] if one == other)
+        {
+            assert_eq!(self.refusals, [""; 0]);
+        }
     }
 }
 

@@ -128,6 +128,7 @@ impl ErasureCheck {
             // Without readable declarations, more writes are refused, and nothing is lost.
             let declarations: Vec<_> = stored.and_then(|stored| stored.read().ok()).unwrap_or_default();
             self.defaults = (stored.cloned(), declarations.into_iter().collect());
+            self.schema.forget_defaults();
         }
     }
 }

@@ -12,7 +12,7 @@ use maelstrom::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use crate::support::{Machine, refusal};
+use crate::support::{Machine, disk, refusal};
 
 thread_local! {
     static DECODED: Cell<u64> = const { Cell::new(0) };
@@ -304,6 +304,29 @@ fn a_start_names_the_entries_that_it_cannot_change_and_serves_the_others() {
         machine.receive(json!({"type": "deposit", "key": key}));
         assert_eq!(machine.flush()[0]["type"], reply);
     }
+}
+
+#[test]
+fn the_count_is_exact_among_entries_that_differ_only_in_their_values() {
+    let faxes = [json!("1"), json!(null), json!(0), json!({"area": 1}), json!(null), json!("n")];
+    let records = faxes
+        .iter()
+        .enumerate()
+        .map(|(key, fax)| json!(["put", format!("$map/\"accounts\"/{key}"), {"id": key, "fax": fax}]));
+
+    let machine = Machine::started::<WithoutFax>(&disk(&Value::from_iter(records).to_string()));
+    assert!(machine.output.logs[0].text.contains("can't change 4 entries"), "{:?}", machine.output.logs);
+}
+
+#[test]
+fn a_variant_declares_its_defaults_after_one_with_the_same_keys() {
+    let mut machine = Machine::started::<Holder<NewEvent>>(&Snapshot::default());
+
+    for (kind, size) in [("Refund", 1), ("Refund", 2), ("Sale", 0)] {
+        machine.receive(json!({"type": "set", "json": json!({"kind": kind, "size": size}).to_string()}));
+    }
+    machine.flush();
+    assert_eq!(set::<Event>(&mut machine.disk, &json!({"kind": "Open"})), None);
 }
 
 #[test]

@@ -68,6 +68,7 @@ impl ErasureCheck {
             |text: String| serde_json::from_str::<Declaration>(text.strip_prefix(DECLARATION_PREFIX)?).ok();
         let declaration = delta.decode().ok().and_then(read);
 
+        self.schema.get_mut().forget_defaults();
         declaration.map(|declaration| self.defaults.add(declaration)).is_some()
     }
 

@@ -72,6 +72,10 @@ impl Defaults {
         self.by_key.values().flatten().collect()
     }
 
+    pub(super) fn has_key(&self, key: &str) -> bool {
+        self.by_key.contains_key(key)
+    }
+
     pub(super) fn is_default(&self, field: Node<'_>) -> bool {
         let of_key = self.by_key.get(field.key()).into_iter().flatten();
         let mut values =
@@ -119,7 +123,7 @@ impl Declaration {
 impl Schema {
     /// Returns the defaults that `declared` lacks, of the fields in a text that the type has written.
     pub fn undeclared_defaults(&mut self, own: &str, declared: &Defaults) -> Vec<Declaration> {
-        if !own.contains('{') {
+        if !own.contains('{') || self.declared.matches(own) {
             return Vec::new();
         }
 
@@ -127,11 +131,15 @@ impl Schema {
         let mut undeclared = BTreeMap::new();
 
         // A default that stays undeclared only makes an older program refuse a write. The next write goes on with the probes.
-        let _ = self.learner(own).visit_defaults(0, tree.root(), 0, &mut |class, declaration| {
+        let visited = self.learner(own).visit_defaults(0, tree.root(), 0, &mut |class, declaration| {
             if !declared.agrees_with(declaration) {
                 undeclared.entry(class).or_insert_with(|| declaration.clone());
             }
         });
+
+        if visited.is_ok() && undeclared.is_empty() {
+            self.declared.add(&tree, &self.tag_keys, None);
+        }
 
         // The numbers of the classes depend on earlier texts, and what is stored must not.
         let mut undeclared: Vec<Declaration> = undeclared.into_values().collect();

@@ -5,7 +5,7 @@
 //! tagged or untagged enums. The results are cached in a [`Schema`], so each distinct shape is probed once, and a check takes linear time.
 //!
 //! - [`tree`] splits a text without decoding it, and [`probe`] edits and deserializes the samples.
-//! - [`schema`] caches what the probes have shown, and [`finder`] compares two texts.
+//! - [`schema`] caches what the probes have shown, and [`finder`] compares two texts. A [`template`] lets similar texts skip both.
 //! - [`defaults`] lets a program declare the defaults of its fields, which a program without those fields may then drop.
 //! - [`removal`] distinguishes a write that removes a whole value from one that erases a part of it.
 
@@ -14,6 +14,7 @@ mod finder;
 mod probe;
 mod removal;
 mod schema;
+mod template;
 mod tree;
 
 use std::collections::BTreeSet;
@@ -84,8 +85,19 @@ impl Schema {
 
     /// Returns whether a text has any unknown data.
     pub(crate) fn has_unknown(&mut self, texts: Comparison<'_>) -> bool {
+        if self.with_unknown.matches(texts.given) {
+            return true;
+        }
+
         let (given, own) = (Tree::parse(texts.given), Tree::parse(texts.own));
-        !finder::find(self, given.root(), own.root(), texts.defaults).is_empty()
+        let losses = finder::find(self, given.root(), own.root(), texts.defaults);
+
+        let lacks_default =
+            |loss: &&Loss<'_>| loss.cause == Cause::Field && !texts.defaults.has_key(loss.node.key());
+        if let Some(loss) = losses.iter().find(lacks_default) {
+            self.with_unknown.add(&given, &self.tag_keys, Some(loss.node));
+        }
+        !losses.is_empty()
     }
 
     /// Returns the first unknown data within the value that is written as `inner`. Its path begins at that value.

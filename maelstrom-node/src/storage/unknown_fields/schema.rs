@@ -3,11 +3,15 @@
 //! Values that the type reads in the same way share a [`Class`]: all elements of a list do, and all values of a map. Each field of a struct,
 //! each position of a tuple, and each variant of a tagged enum has its own.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use super::{
     defaults::{FieldDefault, Step},
     probe::{Edit, MARKER, Prober, RoundTrip, Undecided},
+    template::Templates,
     tree::{Kind, Node},
 };
 
@@ -29,6 +33,12 @@ const NESTED_PROBE: &str = r#"[{"?":[[]]}]"#;
 pub struct Schema {
     round_trip: RoundTrip,
     classes: Vec<Class>,
+    /// The keys of all tags that it has found.
+    pub(super) tag_keys: BTreeSet<Box<str>>,
+    /// Texts whose defaults are all declared.
+    pub(super) declared: Templates,
+    /// Texts with an unknown field that has no declared default.
+    pub(super) with_unknown: Templates,
 }
 
 pub(super) type ClassId = usize;
@@ -85,13 +95,20 @@ pub(super) enum Rewritten {
 /// A [`Schema`] during the check of one text.
 pub(super) struct Learner<'s> {
     pub(super) classes: &'s mut Vec<Class>,
+    tag_keys: &'s mut BTreeSet<Box<str>>,
     pub(super) prober: Prober,
 }
 
 impl Schema {
     /// Returns an empty cache for the type with this [`round_trip`](super::round_trip).
     pub fn new(round_trip: RoundTrip) -> Self {
-        Self { round_trip, classes: Vec::new() }
+        let (classes, tag_keys, declared, with_unknown) = Default::default();
+        Self { round_trip, classes, tag_keys, declared, with_unknown }
+    }
+
+    /// Forgets the results that depend on the [`Defaults`](super::Defaults). The caller has to do that whenever those change.
+    pub fn forget_defaults(&mut self) {
+        (self.declared, self.with_unknown) = Default::default();
     }
 
     /// Returns what the type writes for a text, unless it can't read or write it.
@@ -104,7 +121,11 @@ impl Schema {
         if self.classes.is_empty() || self.classes.len() > MAX_CLASSES {
             self.classes = vec![Class::default()];
         }
-        Learner { classes: &mut self.classes, prober: Prober::new(self.round_trip, text) }
+        Learner {
+            classes: &mut self.classes,
+            tag_keys: &mut self.tag_keys,
+            prober: Prober::new(self.round_trip, text),
+        }
     }
 }
 
@@ -287,6 +308,7 @@ impl Learner<'_> {
         };
 
         self.classes[class].is_tag = Some(is_tag);
+        self.tag_keys.extend(is_tag.then(|| field.key().into()));
         Ok(is_tag)
     }
 

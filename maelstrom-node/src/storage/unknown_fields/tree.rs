@@ -199,6 +199,16 @@ impl<'t> Fields<'t> {
     }
 }
 
+/// Returns the length of the string, number, Boolean or `null` at the beginning of valid JSON.
+pub(super) fn end_of_scalar(bytes: &[u8]) -> Option<usize> {
+    match *bytes.first()? {
+        b'"' => Some(end_of_string(bytes, 1)),
+        b'{' | b'[' => None,
+        byte if is_in_scalar(byte) => Some(bytes.iter().take_while(|byte| is_in_scalar(**byte)).count()),
+        _ => None,
+    }
+}
+
 /// Returns the position after the closing quote of a string whose content begins here.
 fn end_of_string(bytes: &[u8], mut position: usize) -> usize {
     loop {

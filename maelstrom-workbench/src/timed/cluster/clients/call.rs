@@ -21,6 +21,8 @@ pub struct Call {
     pub(super) members: String,
     /// Whether it is sent without a `msg_id`, and no reply is awaited.
     pub is_one_way: bool,
+    /// Whether its request ends with the [`HTTP_MARK`].
+    is_marked: bool,
 }
 
 /// How a [`Call`] has ended.
@@ -55,7 +57,7 @@ impl Call {
     /// If no client may send it.
     pub fn new(node: usize, kind: &str, json: &[u8]) -> Result<Self, BadCall> {
         let members = request_members(kind, json)?;
-        Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false })
+        Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false, is_marked: false })
     }
 
     /// Checks its fields, before it gets a key.
@@ -70,7 +72,8 @@ impl Call {
     /// Asks the node to check the fields within its values too, before the call gets a key. `is_flattened` says that the top level has such fields.
     pub fn mark_as_http(&mut self, is_flattened: bool) {
         if !self.is_one_way && (is_flattened || self.members.contains('{')) {
-            self.members = format!(r#"{},"{HTTP_MARK}":true"#, self.members);
+            self.members += &mark();
+            self.is_marked = true;
         }
     }
 
@@ -91,15 +94,23 @@ impl Call {
         if self.kind != KEYED {
             return None;
         }
-        KeyedCall::of(&recordable(&format!("{{{}}}", self.members))?)
+        KeyedCall::of(&recordable(&self.unmarked_body())?)
     }
 
     /// Returns it for a history. What is not [`recordable`] is kept as text.
     pub(super) fn op(&self) -> Op {
-        let body = format!("{{{}}}", self.members);
+        let body = self.unmarked_body();
         let as_text = || Op { f: self.kind.clone().into(), value: body.as_str().into(), is_final: false };
 
         recordable(&body).map_or_else(as_text, op_of_call)
+    }
+
+    /// Returns the body as its handler gets it.
+    fn unmarked_body(&self) -> String {
+        let parts = self.members.rsplit_once(&mark()).filter(|_| self.is_marked);
+        let (before, after) = parts.unwrap_or((&self.members, ""));
+
+        format!("{{{before}{after}}}")
     }
 }
 
@@ -111,6 +122,10 @@ impl Reply<'_> {
     pub(super) fn outcome(&self) -> CallOutcome {
         CallOutcome::Reply(Answer::reply(&self.body))
     }
+}
+
+fn mark() -> String {
+    format!(r#","{HTTP_MARK}":true"#)
 }
 
 /// Parses a body, unless a history with it could not be read again. An entry nests it up to two levels deeper.

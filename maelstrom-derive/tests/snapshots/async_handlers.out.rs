@@ -252,6 +252,9 @@ impl ::maelstrom::Node for Counter {
                                     u64,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -289,6 +292,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -322,6 +326,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<BTreeMap<NodeId, u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -354,6 +359,9 @@ impl ::maelstrom::Node for Counter {
                                     Vec<u64>,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    Vec<u64>,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<Vec<u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

@@ -209,6 +209,9 @@ impl ::maelstrom::Node for Broadcast {
                                     u64,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -248,6 +251,7 @@ impl ::maelstrom::Node for Broadcast {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<BTreeSet<u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -279,6 +283,9 @@ impl ::maelstrom::Node for Broadcast {
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    HashMap<NodeId, Vec<NodeId>>,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >,
@@ -316,6 +323,9 @@ impl ::maelstrom::Node for Broadcast {
                                     [u64],
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    [u64],
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<[u64]>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

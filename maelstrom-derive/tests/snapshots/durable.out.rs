@@ -130,6 +130,9 @@ impl ::maelstrom::Node for Shop {
                                     String,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

@@ -352,6 +352,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -365,6 +366,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<BTreeMap<K, u64>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -394,6 +396,9 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u8,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u8>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -412,6 +417,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Flattened,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<Status<'static>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -443,6 +449,9 @@ where
                                     K,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    K,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<K>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -461,6 +470,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<
                                     <Everything<K, N>>::Value,
                                 >,
@@ -494,6 +504,9 @@ where
                                     RawValue,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    RawValue,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<RawValue>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -509,6 +522,7 @@ where
                                     Cow<'static, str>,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<Cow<'static, str>>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -522,6 +536,9 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    str,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<str>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -540,6 +557,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<
                                     ::std::boxed::Box<RawValue>,
                                 >,
@@ -574,6 +592,9 @@ where
                                     [(K, u64)],
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    [(K, u64)],
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<[(K, u64)]>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -589,6 +610,9 @@ where
                                     Clock,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    Clock,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<Clock>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

@@ -168,6 +168,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -199,6 +200,9 @@ impl ::maelstrom::Node for Counter {
                                     NodeId,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    NodeId,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<NodeId>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

@@ -440,6 +440,9 @@ impl ::maelstrom::__private::Handlers<RaftHandlers> for Raft {
                                     u64,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

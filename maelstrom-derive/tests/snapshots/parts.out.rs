@@ -160,6 +160,9 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -175,6 +178,9 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -190,6 +196,9 @@ impl ::maelstrom::Node for Bank {
                                     u64,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

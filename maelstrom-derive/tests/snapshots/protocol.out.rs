@@ -87,6 +87,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -105,6 +108,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::NO_ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -136,6 +140,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<String>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
@@ -151,6 +158,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     u64,
                                 >::PRESENCE,
                                 inner_names: ::maelstrom::__private::declared::NO_NAMES,
+                                round_trip: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::ROUND_TRIP,
                                 type_name: ::core::any::type_name::<u64>,
                                 has_own_encoding: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<

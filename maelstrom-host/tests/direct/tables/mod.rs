@@ -185,7 +185,7 @@ async fn an_edit_changes_only_its_own_records() {
 
 async fn data_of_an_earlier_version_returns_unconverted() {
     let records = [
-        r#"["put","$map/\"seats\"/{\"row\":1,\"letter\":\"a\",\"deck\":2}",{"name":"A","credit":0,"weight":1}]"#,
+        r#"["put","$map/\"seats\"/{\"row\":1,\"letter\":\"a\",\"deck\":null}",{"name":"A","credit":0,"weight":1}]"#,
         r#"["put","$map/\"stock\"/\"tea\"",3]"#,
         r#"["put","euros",5]"#,
         r#"["part","$durable",["put","",["euros","seats","stock"]]]"#,

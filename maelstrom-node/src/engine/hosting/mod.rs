@@ -49,8 +49,9 @@ impl Hosting {
 pub(super) fn end_start(engine: &AnyEngine) {
     let runtime = engine.runtime();
 
-    for field in runtime.store.unwritable() {
-        runtime.log(format_args!("this node {field}"));
+    // The check of an import has its own warnings.
+    if runtime.store.load_report.borrow().is_none() {
+        runtime.store.unwritable().iter().for_each(|field| runtime.log(format_args!("this node {field}")));
     }
     if !engine.hosting.is_wrapper {
         supervised::report_unwritable(runtime);

@@ -145,6 +145,13 @@ impl<'t> Finder<'_, 't> {
                     self.compare(field_class, field, place.of_item(counterpart), depth)?;
                     continue;
                 }
+                Role::Field
+                    if rewritten != Rewritten::Yes
+                        && field.len() > 0
+                        && self.learner.is_discarded(field_class, field)? =>
+                {
+                    continue;
+                }
                 Role::Field => {
                     let counterpart = counterpart.or_else(|| renamed(field, given, own?));
                     self.compare(field_class, field, place.of_item(counterpart), depth)?;

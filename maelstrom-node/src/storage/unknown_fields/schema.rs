@@ -57,6 +57,7 @@ pub(super) struct Class {
     /// The role of a field in each [shape](shape_of) of its object.
     roles: BTreeMap<u64, Role>,
     is_tag: Option<bool>,
+    is_discarded: Option<bool>,
     /// For each value of a tag, the class of the object with that tag.
     variants: BTreeMap<Box<str>, ClassId>,
     pub(super) default: Option<FieldDefault>,
@@ -263,6 +264,15 @@ impl Learner<'_> {
             class.fallbacks.insert(name.into(), is_fallback);
         }
         Ok(is_fallback)
+    }
+
+    /// Returns whether a known field takes any value and is never written, as a `Value` with `skip_serializing` is.
+    pub(super) fn is_discarded(&mut self, class: ClassId, field: Node<'_>) -> Result<bool, Undecided> {
+        let is_discarded = match self.classes[class].is_discarded {
+            Some(known) => known,
+            None => self.prober.sample(field)?.ignores(Edit::Value(NESTED_PROBE))?,
+        };
+        Ok(*self.classes[class].is_discarded.insert(is_discarded))
     }
 
     /// A derived struct refuses a duplicate of each field that it knows, also under an alias. Maps and unknown fields allow duplicates.

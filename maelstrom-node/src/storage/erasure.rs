@@ -60,7 +60,9 @@ impl ErasureCheck {
         self.read_defaults(storage);
 
         let mut unknown = self.schema.unknown(Comparison { given, own, defaults: &self.defaults.1 }, limit);
-        unknown.iter_mut().for_each(|unknown| unknown.path.insert_str(0, self.root));
+        for found in &mut unknown {
+            found.path.insert_str(0, self.root);
+        }
         unknown
     }
 
@@ -116,7 +118,9 @@ impl ErasureCheck {
         }
 
         let mut defaults = self.defaults.1.clone();
-        undeclared.into_iter().for_each(|declaration| defaults.replace(declaration));
+        for declaration in undeclared {
+            defaults.replace(declaration);
+        }
         storage.part(DEFAULTS).put(&self.defaults_key, &defaults.declarations())
     }
 

@@ -196,7 +196,7 @@ impl Sample<'_> {
             match self.ancestors.iter().copied().find(is_child) {
                 Some(child) => self.write_item(text, child, edit, depth + 1),
                 None => {
-                    node.children().take(1).for_each(|child| self.write_item(text, child, edit, depth + 1))
+                    node.children().take(1).for_each(|child| self.write_item(text, child, edit, depth + 1));
                 }
             }
         }

@@ -41,6 +41,7 @@ macro_rules! release {
 
 release!(old (atomic) {} |_| {});
 release!(unset (atomic) { limit: Option<u64> } |_| {});
+release!(defaulted (atomic) { #[serde(default)] is_frozen: bool } |_| {});
 release!(set (atomic) { limit: Option<u64> } |account| account.limit = Some(7));
 release!(old_not_atomic (not_atomic) {} |_| {});
 release!(set_not_atomic (not_atomic) { limit: Option<u64> } |account| account.limit = Some(7));
@@ -121,6 +122,9 @@ fn a_compatible_upgrade_is_rolled_back() {
         (Verdict::Valid, true, false)
     );
     upgrade::<old::Bank, unset::Bank>().find(20).assert_valid();
+
+    let defaulted = upgrade::<old::Bank, defaulted::Bank>().seeds(0..4).run();
+    assert_eq!(outcome(&defaulted), (Verdict::Valid, true, false));
 }
 
 #[test]

@@ -10,11 +10,9 @@
 
 use std::{cell::Cell, collections::BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use super::{Runtime, output::Output};
 use crate::{
-    base::{error::Result, wire::RawMessage},
+    base::{error::Result, plain_struct::serde_for_struct, wire::RawMessage},
     delivery::reliable::BATCH,
     storage::{FieldData, Storage, Store},
 };
@@ -31,13 +29,14 @@ pub(crate) struct HeldStart {
 }
 
 /// What a start has stored about its migration, if that became durable before the start had ended.
-#[derive(Serialize, Deserialize)]
 struct UnfinishedStart {
     version: u32,
     /// The data that this start had not read yet. The migration does not run again, so it can't read the other data again.
     unread_fields: Vec<FieldData>,
     unread_parts: BTreeSet<String>,
 }
+
+serde_for_struct!(UnfinishedStart { version, unread_fields, unread_parts });
 
 impl HeldStart {
     /// Holds the writes of the running start. All its writes so far are those of migrations.

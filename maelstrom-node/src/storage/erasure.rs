@@ -2,8 +2,6 @@
 
 use std::{collections::BTreeSet, fmt};
 
-use serde::{Deserialize, Serialize};
-
 use super::{
     Json, Storage,
     unknown_fields::{Comparison, Defaults, RoundTrip, Schema, Unknown, UnknownKind},
@@ -11,6 +9,7 @@ use super::{
 use crate::base::{
     error::{Error, Result},
     limits::shortened,
+    plain_struct::serde_for_struct,
 };
 
 /// The part of the storage that has the declared [`Defaults`] of each durable field.
@@ -31,7 +30,7 @@ pub(super) struct ErasureCheck {
 }
 
 /// The records of a field that this program can read and remove, but not change.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Unwritable {
     /// The name of the field, after that of its part if it is in one.
     pub field: String,
@@ -42,6 +41,8 @@ pub struct Unwritable {
     /// Whether the field is gossiped.
     pub is_gossiped: bool,
 }
+
+serde_for_struct!(Unwritable { field, entries, unknown, is_gossiped });
 
 impl ErasureCheck {
     pub(super) fn new(part: &str, name: &str, root: &'static str, round_trip: RoundTrip) -> Self {

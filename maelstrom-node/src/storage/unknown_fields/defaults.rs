@@ -5,7 +5,8 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+use serde_json::Value;
 
 use super::{
     Schema,
@@ -13,6 +14,7 @@ use super::{
     schema::{ClassId, Learner, Rewritten, Role},
     tree::{Kind, MAX_DEPTH, Node, Tree},
 };
+use crate::base::plain_struct::serde_for_struct;
 
 /// The default of a field that the type writes but never reads, so that any value may be dropped.
 const ANY_VALUE: &str = "*";
@@ -25,7 +27,7 @@ pub struct Defaults {
 }
 
 /// The default of one field. Keys and values are kept as JSON text.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Declaration {
     /// The steps from the outermost value to the field.
     path: Vec<Step>,
@@ -33,9 +35,10 @@ pub struct Declaration {
     value: Box<str>,
 }
 
-/// A step of a field's path.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(untagged)]
+serde_for_struct!(Declaration { path, value });
+
+/// A step of a field's path. As JSON, it is a string, a pair of strings, or `null`.
+#[derive(Clone, Debug, PartialEq)]
 pub(super) enum Step {
     /// Into a field of a struct.
     Key(Box<str>),
@@ -43,6 +46,28 @@ pub(super) enum Step {
     Tag(Box<str>, Box<str>),
     /// Into any element of an array, or any value of a map.
     Any,
+}
+
+impl Serialize for Step {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Key(key) => key.serialize(serializer),
+            Self::Tag(key, value) => (key, value).serialize(serializer),
+            Self::Any => serializer.serialize_unit(),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Step {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match Value::deserialize(deserializer)? {
+            Value::Null => Ok(Self::Any),
+            Value::String(key) => Ok(Self::Key(key.into())),
+            pair => serde_json::from_value(pair)
+                .map(|(key, value)| Self::Tag(key, value))
+                .map_err(D::Error::custom),
+        }
+    }
 }
 
 /// The declaration of a class of fields.

@@ -238,7 +238,9 @@ fn the_callback_runs_for_each_peer_despite_errors_and_panics() {
 
     node.answer(&sent[2], json!({"type": "error", "code": 14, "text": "no"}));
     let logs = node.logs();
-    assert!(matches!(&logs[..], [line] if line.ends_with("abort (14): no")), "{logs:?}");
+    let failure =
+        format!("a spawned task failed: request `append` to n4: abort (14): no (spawned at {}:", file!());
+    assert!(matches!(&logs[..], [line] if line.starts_with(&failure)), "{logs:?}");
 
     // A `TestNode` passes the node's panic on.
     let panics = || node.answer(&sent[0], json!({"type": "append_ok", "index": 0}));

@@ -267,7 +267,13 @@ impl Runtime {
         handle: Deliver<'_>,
     ) -> Delivery {
         match unpack(batch, body) {
-            Ok(mut message) => handle(&mut message, body.get().len(), cursor),
+            Ok(mut message) => {
+                self.links.outbox.borrow_mut().answered = Some(batch.src.clone());
+                let delivery = handle(&mut message, body.get().len(), cursor);
+
+                self.links.outbox.borrow_mut().answered = None;
+                delivery
+            }
             Err(error) => {
                 let (sender, cause) = (batch.src.clone(), error.to_string());
                 self.report_dropped(Dropped::UnreadableReliable { sender, cause });

@@ -29,6 +29,25 @@ impl Relay {
     }
 }
 
+/// Confirms each transfer with a reliable message of its own.
+#[derive(Default)]
+struct Branch {
+    confirmed: Durable<Vec<u64>>,
+}
+
+#[maelstrom::node(not_atomic, durable(confirmed))]
+impl Branch {
+    #[message(reliable)]
+    fn transfer(ctx: &Context<Self>, number: u64, padding: String) -> Result<()> {
+        ctx.peer(ctx.sender()).confirm(number, padding)
+    }
+
+    #[message(reliable)]
+    fn confirm(&mut self, number: u64, _padding: String) {
+        self.confirmed.push(number);
+    }
+}
+
 /// Fails with the error code of a message, until it is opened.
 #[derive(Default)]
 struct Gate {
@@ -57,7 +76,7 @@ fn acknowledged<N: Node>(node: &mut TestNode<N>, messages: &[Value]) -> Value {
 }
 
 /// Lets time pass, and delivers the messages for which `arrives` returns true, given their receiver.
-fn run(nodes: &mut [TestNode<Relay>; 3], time: Duration, mut arrives: impl FnMut(usize) -> bool) {
+fn run<N: Node>(nodes: &mut [TestNode<N>; 3], time: Duration, mut arrives: impl FnMut(usize) -> bool) {
     for _ in 0..time.as_millis() / 100 {
         for from in 0..NODES.len() {
             nodes[from].advance(ms(100));
@@ -111,4 +130,19 @@ fn a_relay_with_a_full_queue_loses_no_message() {
         run(&mut nodes, secs(20), |_| true);
         assert_eq!(*nodes[2].state().received, accepted, "seed {seed}");
     }
+}
+
+#[test]
+fn two_nodes_with_full_queues_answer_each_other() {
+    let mut nodes = NODES.map(|name| TestNode::<Branch>::new(name, NODES));
+
+    let accepted = [(0, "n1"), (1, "n0")].map(|(from, to)| {
+        let ctx = nodes[from].context("c1");
+        let numbers = (0..).take_while(|number| ctx.peer(to).transfer(*number, "x".repeat(500_000)).is_ok());
+        numbers.collect::<Vec<u64>>()
+    });
+    assert_eq!(accepted.each_ref().map(Vec::len), [8, 8]);
+
+    run(&mut nodes, secs(20), |_| true);
+    assert_eq!([0, 1].map(|index| nodes[index].state().confirmed.to_vec()), accepted);
 }

@@ -20,6 +20,8 @@ use crate::base::wire::OwnedJson;
 
 /// The maximum length of all messages to one receiver that are not acknowledged.
 const MAX_QUEUE_BYTES: usize = 4 << 20;
+/// The higher limit for a message that answers one from its receiver. Two nodes with full queues could otherwise never take each other's messages.
+const MAX_QUEUE_BYTES_FOR_ANSWERS: usize = 2 * MAX_QUEUE_BYTES;
 /// The maximum length of the messages in a batch, unless it has only one.
 const MAX_BATCH_BYTES: usize = 64 << 10;
 /// The same for a receiver that is suspected to be down. Such a batch may be empty, and still gets an acknowledgement.
@@ -40,6 +42,8 @@ pub(crate) struct Outbox {
     links: BTreeMap<NodeId, Link>,
     /// The receivers to which a batch is to be sent.
     ready: BTreeSet<NodeId>,
+    /// The sender of the reliable message whose handler is running.
+    pub(crate) answered: Option<NodeId>,
 }
 
 /// What a node keeps for one receiver.
@@ -62,7 +66,7 @@ struct Attempt {
 
 impl Outbox {
     pub(crate) fn new(seed: u64) -> Self {
-        Self { seed, links: BTreeMap::new(), ready: BTreeSet::new() }
+        Self { seed, links: BTreeMap::new(), ready: BTreeSet::new(), answered: None }
     }
 
     /// Reads the queues of the node's earlier incarnations.
@@ -203,10 +207,13 @@ impl Outbox {
             *added += bytes;
 
             let queued = self.links.get(receiver).map_or(0, |link| link.queue.bytes());
-            if queued + *added > MAX_QUEUE_BYTES {
+            let is_answer = self.answered.as_ref() == Some(receiver);
+            let limit = if is_answer { MAX_QUEUE_BYTES_FOR_ANSWERS } else { MAX_QUEUE_BYTES };
+
+            if queued + *added > limit {
                 return Err(Error::temporarily_unavailable(format_args!(
                     "the queue of reliable messages to {receiver} is full: {queued} bytes are not acknowledged, and \
-                     the limit is {MAX_QUEUE_BYTES}"
+                     the limit is {limit}"
                 )));
             }
         }

@@ -1,6 +1,6 @@
 //! Keeps the writes of a start from the disk for as long as that start may be refused.
 //!
-//! A start is *held* if it migrates stored data, or adds a field or a part to it. Its writes are stored together when it has succeeded.
+//! A start is *held* if it migrates stored data, or could abandon some, as when it adds a field or a part. Its writes are stored together when it has succeeded.
 //! An `async` `#[init]` may send messages before that, and no message may leave before the writes that precede it:
 //!
 //! - A migration gives the same result when it runs again, so no message has to wait for its writes.

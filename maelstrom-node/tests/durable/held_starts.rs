@@ -166,3 +166,53 @@ fn a_correct_start_sends_all_messages_and_migrates_once_after_any_kill() {
         }
     });
 }
+
+struct WithFax {
+    account: Durable<Value>,
+}
+
+#[maelstrom::node(atomic, durable(account))]
+impl WithFax {
+    #[init]
+    fn new() -> Self {
+        Self { account: json!({"cents": 7, "fax": "123"}).into() }
+    }
+
+    #[rpc]
+    fn ping() {}
+}
+
+#[derive(Default, PartialEq, serde::Serialize, serde::Deserialize)]
+struct Account {
+    cents: u64,
+}
+
+#[derive(Default)]
+struct WithoutFax {
+    account: Durable<Account>,
+}
+
+#[maelstrom::node(atomic, version = 1, durable(account))]
+impl WithoutFax {
+    #[init]
+    async fn new(ctx: &Context<Self>) -> Result<Self> {
+        run_script(ctx).await.map(|()| Self::default())
+    }
+
+    #[rpc]
+    fn ping() {}
+}
+
+#[test]
+fn a_migration_that_leaves_an_unknown_field_is_refused_also_when_it_is_resumed() {
+    let mut disk = Machine::started::<WithFax>(&Snapshot::default()).disk;
+    SCRIPT.set(vec![Action::Write, Action::Call]);
+
+    for attempt in 0..2 {
+        let sent;
+        (disk, sent) = start::<WithoutFax>(&disk, usize::MAX);
+
+        let text = sent.last().unwrap()["text"].as_str().unwrap_or_default();
+        assert!(text.contains("after its migration"), "attempt {attempt}: {sent:?}");
+    }
+}

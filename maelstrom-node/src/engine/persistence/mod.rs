@@ -242,8 +242,9 @@ pub(super) fn start(
     let (messages, runtime, whole) = (node.messages, Rc::clone(&shared.runtime), Rc::clone(&shared.whole));
     let begun = FoundFields::read(&runtime, messages).and_then(|found| {
         let new_version = conversion.new_version().max(resume_unfinished_start(&runtime.store)?);
-        let is_held = new_version.is_some() || found.lacks_field_or_part_of(messages);
+        let is_held = new_version.is_some() || found.may_be_refused(messages, &runtime.store);
 
+        runtime.store.raises_version.set(new_version.is_some());
         conversion.run(&runtime.store)?;
         if is_held {
             runtime.held_start.begin(&runtime.store, new_version);

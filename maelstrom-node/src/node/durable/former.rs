@@ -24,7 +24,7 @@ use crate::{
         Runtime,
         observed::notice::{DataName, Notice, Ownership},
     },
-    storage::{FieldData, FieldHome, Storage},
+    storage::{FieldData, FieldHome, Storage, Store},
 };
 
 /// The catalogs of the node and all its parts, present or not, before the conversion and `#[init]`.
@@ -46,8 +46,16 @@ impl FoundFields {
         Ok(Self { catalogs, parts: FoundData::watch(store), part_list: PartList::read(store, node)? })
     }
 
+    /// Whether [`settle`](Self::settle) could refuse a start that raises no version. A renamed field of a `Merge` struct, and a return to a
+    /// replaced map, show only at the end of the start.
+    pub(crate) fn may_be_refused(&self, node: &Messages, store: &Store) -> bool {
+        self.lacks_field_or_part_of(node)
+            || self.part_list.lists_merge_fields()
+            || replaced_maps::exist(store)
+    }
+
     /// Whether this program adds a durable field or a part to the data of another program.
-    pub(crate) fn lacks_field_or_part_of(&self, node: &Messages) -> bool {
+    fn lacks_field_or_part_of(&self, node: &Messages) -> bool {
         let has_new_field = |(part, node): &(String, &Messages)| {
             node.durable.iter().any(|field| !self.has(&DataName::new(part, Some(field.name))))
         };

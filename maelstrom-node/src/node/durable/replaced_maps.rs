@@ -19,6 +19,11 @@ const REPLACED: &str = "$durable/replaced";
 /// For each dropped map, the part and the name of each field that was added.
 type List = BTreeMap<String, Vec<(String, String)>>;
 
+/// Returns whether any map has been replaced.
+pub(super) fn exist(store: &Store) -> bool {
+    !Storage::new(store).part(REPLACED).keys().is_empty()
+}
+
 /// Returns a field of this program that has replaced a map.
 pub(super) fn replacement_of(map: &FieldData, registry: &Registry, store: &Store) -> Option<DataName> {
     let list: List = Storage::new(store).part(REPLACED).get(&map.part).ok()??;

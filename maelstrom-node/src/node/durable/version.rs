@@ -71,7 +71,6 @@ impl Conversion {
 
     /// Converts the older data, and writes all versions. The start has to [release](super::release_start) these writes at its end.
     pub(crate) fn run(&self, store: &Store) -> Result<()> {
-        store.raises_version.set(!self.raised.is_empty());
         write_versions(store, &self.new)?;
 
         // A part comes before its owner, which then finds that part's data in its present form.

@@ -57,6 +57,11 @@ impl PartList {
         Ok(list)
     }
 
+    /// Whether the stored list has a field of a `Merge` struct.
+    pub(crate) fn lists_merge_fields(&self) -> bool {
+        self.stored.iter().flatten().any(|(_, listing)| listing == MERGE_FIELD)
+    }
+
     /// Returns the parts that no earlier start has had, each with whether it is a durable gossiped field.
     pub(crate) fn new_parts(&self) -> impl Iterator<Item = (&str, bool)> {
         let is_new = |part: &&Declared| match &self.stored {

@@ -1,5 +1,7 @@
 //! One program changes the values that another has stored. It is refused exactly if it would erase a field or a variant.
 
+mod probes;
+
 use std::{
     cell::Cell,
     collections::{BTreeMap, BTreeSet, HashSet},

@@ -1,6 +1,6 @@
 //! Probes: a type deserializes a text with one edit, and what it then writes shows how it reads the edited value.
 //!
-//! A probe uses a [`Sample`], in which each long list or map is cut to one item. So its cost does not grow with the text.
+//! A probe uses a [`Sample`], in which each long list or map is cut to one item, and each long string is shortened. So its cost does not grow with the text.
 
 use std::{cell::Cell, panic};
 
@@ -12,8 +12,21 @@ use crate::base::wire::write_json;
 /// A string that no enum has as a variant.
 pub(super) const MARKER: &str = r#""?probe?""#;
 
-/// The longest arrays and objects that a sample keeps whole. The next pair is tried if the type refuses the sample, as a tuple does.
-const KEPT_ITEMS: [(usize, usize); 4] = [(4, 48), (32, 48), (32, 512), (usize::MAX, usize::MAX)];
+/// The limits of a sample. The next ones are tried if the type refuses the sample, as a tuple or a validated string does.
+const LIMITS: [Limits; 8] = [
+    Limits { elements: 4, fields: 48, shortens_strings: true },
+    Limits { elements: 32, fields: 48, shortens_strings: true },
+    Limits { elements: 32, fields: 512, shortens_strings: true },
+    Limits { elements: 4, fields: 48, shortens_strings: false },
+    Limits { elements: 32, fields: 48, shortens_strings: false },
+    Limits { elements: 32, fields: 512, shortens_strings: false },
+    Limits { elements: usize::MAX, fields: usize::MAX, shortens_strings: true },
+    Limits { elements: usize::MAX, fields: usize::MAX, shortens_strings: false },
+];
+/// The length of a shortened string. It is a multiple of 4, so that Base64 and hexadecimal texts stay valid.
+const SHORTENED_STRING_BYTES: usize = 256;
+/// The samples of a text up to this size keep their strings, since a shortened one may select another variant of an untagged enum.
+const MAX_UNSHORTENED_TEXT_BYTES: usize = 4096;
 /// The probes of one text may deserialize this many times its size, plus [`EXTRA_BYTES`].
 const BYTES_PER_BYTE: usize = 64;
 const EXTRA_BYTES: usize = 8 << 20;
@@ -34,12 +47,20 @@ pub(super) struct Prober {
     remaining_bytes: Cell<usize>,
 }
 
+/// The longest arrays and objects that a sample keeps whole, and whether it shortens the strings that are not probed.
+#[derive(Clone, Copy)]
+struct Limits {
+    elements: usize,
+    fields: usize,
+    shortens_strings: bool,
+}
+
 /// A reduced text around one value.
 pub(super) struct Sample<'s> {
     prober: &'s Prober,
     /// The value and those around it, the innermost first.
     ancestors: Vec<Node<'s>>,
-    kept_items: (usize, usize),
+    limits: Limits,
     /// What the type writes for the sample without an edit.
     pub(super) output: String,
 }
@@ -93,10 +114,11 @@ impl Prober {
 
     pub(super) fn sample<'s>(&'s self, node: Node<'s>) -> Result<Sample<'s>, Undecided> {
         let ancestors = node.ancestors().collect();
-        let mut sample = Sample { prober: self, ancestors, kept_items: (0, 0), output: String::new() };
+        let mut sample = Sample { prober: self, ancestors, limits: LIMITS[0], output: String::new() };
+        let is_long = node.root().text().len() > MAX_UNSHORTENED_TEXT_BYTES;
 
-        for kept_items in KEPT_ITEMS {
-            sample.kept_items = kept_items;
+        for limits in LIMITS.into_iter().filter(|limits| is_long || !limits.shortens_strings) {
+            sample.limits = limits;
 
             if let Some(output) = sample.probe(Edit::None)? {
                 return Ok(Sample { output, ..sample });
@@ -182,8 +204,11 @@ impl Sample<'_> {
 
     fn write_value(&self, text: &mut String, node: Node<'_>, edit: Edit<'_>, depth: usize) {
         let (open, close, kept_items) = match node.kind() {
-            Kind::Array if depth <= MAX_DEPTH => ('[', ']', self.kept_items.0),
-            Kind::Object if depth <= MAX_DEPTH => ('{', '}', self.kept_items.1),
+            Kind::Array if depth <= MAX_DEPTH => ('[', ']', self.limits.elements),
+            Kind::Object if depth <= MAX_DEPTH => ('{', '}', self.limits.fields),
+            Kind::String if self.limits.shortens_strings && node.index != self.ancestors[0].index => {
+                return write_shortened(text, node.text());
+            }
             _ => return text.push_str(node.text()),
         };
 
@@ -202,4 +227,15 @@ impl Sample<'_> {
         }
         text.push(close);
     }
+}
+
+/// Writes the beginning of a JSON string. The cut may split an escape sequence, so none is kept.
+fn write_shortened(text: &mut String, string: &str) {
+    let content = &string[1..string.len() - 1];
+    if content.len() <= SHORTENED_STRING_BYTES {
+        return text.push_str(string);
+    }
+
+    let beginning = &content[..content.floor_char_boundary(SHORTENED_STRING_BYTES)];
+    text.extend(["\"", &beginning.replace(['\\', '"'], "/"), "\""]);
 }

@@ -1,6 +1,6 @@
 //! [`Tree`], the positions of the values in a JSON text. Nothing is decoded, so any key, number and depth is allowed.
 
-use std::{collections::BTreeMap, iter, ops::Range};
+use std::{borrow::Cow, collections::BTreeMap, iter, ops::Range};
 
 use crate::storage::members::unquoted;
 
@@ -42,11 +42,11 @@ pub(super) enum Kind {
     Other,
 }
 
-/// Finds the fields of an object by their keys, fastest if they are asked for in their order.
+/// Finds the fields of an object by their keys, fastest if they are asked for in their order. Escape sequences in a key make no difference.
 pub(super) struct Fields<'t> {
     object: Node<'t>,
     next: usize,
-    by_key: BTreeMap<&'t str, Node<'t>>,
+    by_key: BTreeMap<Cow<'t, str>, Node<'t>>,
 }
 
 impl<'t> Tree<'t> {
@@ -188,15 +188,23 @@ impl<'t> Fields<'t> {
     }
 
     fn search(&mut self, key: &str) -> Option<Node<'t>> {
+        let key = unescaped(key);
+
         if self.object.len() <= MAX_SEARCHED_FIELDS {
-            return self.object.children().find(|field| field.key() == key);
+            return self.object.children().find(|field| unescaped(field.key()) == key);
         }
 
         if self.by_key.is_empty() {
-            self.by_key = self.object.children().map(|field| (field.key(), field)).collect();
+            self.by_key = self.object.children().map(|field| (unescaped(field.key()), field)).collect();
         }
-        self.by_key.get(key).copied()
+        self.by_key.get(&*key).copied()
     }
+}
+
+/// Decodes the escape sequences of a JSON string, and keeps its quotes. All spellings of a string have the same result.
+pub(super) fn unescaped(string: &str) -> Cow<'_, str> {
+    let decoded = string.contains('\\').then(|| serde_json::from_str::<String>(string).ok()).flatten();
+    decoded.map_or(Cow::Borrowed(string), |decoded| format!("\"{decoded}\"").into())
 }
 
 /// Returns the length of the string, number, Boolean or `null` at the beginning of valid JSON.

@@ -48,3 +48,78 @@ fn a_value_that_is_changed_and_moved_is_not_removed() {
     assert_eq!(replace::<Value, Phase>(&stored, &json!({"Running": task(1, 1)})).unwrap(), "value.Pending.limit");
     assert_eq!(replace::<Value, Phase>(&stored, &json!({"Done": {"id": 1}})), None);
 }
+
+/// Returns the declarations that a type makes for a value, each as its path and its default.
+fn declarations<T: super::Stored>(value: &Value) -> Vec<String> {
+    let mut schema = Schema::new(round_trip::<T>);
+    let own = schema.round_trip(&value.to_string()).unwrap();
+
+    let declarations = schema.undeclared_defaults(&own, &Defaults::default());
+    let texts = declarations.iter().map(|it| json!(it)).map(|it| format!("{}={}", it["path"], it["value"]));
+    texts.map(|text| text.replace(['\\', '"'], "")).collect()
+}
+
+/// Returns the paths of the unknown data in a text. An undecided check has the empty path.
+fn unknown<T: super::Stored>(given: &str) -> Vec<String> {
+    let mut schema = Schema::new(round_trip::<T>);
+    let own = schema.round_trip(given).unwrap();
+
+    let texts = maelstrom::driver_api::steps::Comparison { given, own: &own, defaults: &Defaults::default() };
+    schema.unknown(texts, 9).into_iter().map(|unknown| unknown.path).collect()
+}
+
+const NONE: [&str; 0] = [];
+
+macro_rules! article {
+    ($($field:ident)*) => {
+        const SHORT_FIELDS: &[&str] = &[$(stringify!($field)),*];
+        types! { struct Article<B> { body: B, digest: [u8; 8], $(#[serde(default)] $field: String),* } }
+    };
+}
+
+article!(a b c d e f g h i j k l m n o p q r s t);
+
+types! {
+    /// A text that can't be shortened.
+    #[serde(try_from = "String")]
+    struct Sentence(String);
+}
+
+impl TryFrom<String> for Sentence {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        if text.ends_with('.') { Ok(Self(text)) } else { Err("no full stop") }
+    }
+}
+
+#[test]
+fn a_long_string_does_not_use_up_the_probes() {
+    let article = |repeats: usize| {
+        let mut article = json!({"body": "é\"\n😀.".repeat(repeats), "digest": vec![0; 8]});
+        SHORT_FIELDS.iter().for_each(|field| article[field] = json!("café"));
+        article
+    };
+    let respelt = |article: &Value| article.to_string().replace("café", r"caf\u00e9");
+    let (mut long, mut short) = (article(80_000), article(1_000));
+
+    assert_eq!(declarations::<Article<String>>(&long).len(), SHORT_FIELDS.len());
+    assert_eq!(unknown::<Article<String>>(&respelt(&long)), NONE);
+    assert_eq!(unknown::<Article<Sentence>>(&respelt(&short)), NONE);
+
+    (long["z"], short["z"]) = (json!(1), json!(1));
+    assert_eq!(unknown::<Article<String>>(&respelt(&long)), [".z"]);
+    assert_eq!(unknown::<Article<Sentence>>(&respelt(&short)), [".z"]);
+}
+
+#[test]
+fn an_escaped_key_does_not_use_up_the_probes() {
+    let map = |last: Value| {
+        let entry = |key: usize| (format!("é{key}{}", "x".repeat(4_000)), json!({"id": 1}));
+        let map: BTreeMap<String, Value> = (0..47).map(entry).chain([("é".to_owned(), last)]).collect();
+        json!(map).to_string().replace('é', r"\u00e9")
+    };
+
+    assert_eq!(unknown::<BTreeMap<String, Job>>(&map(json!({"id": 1}))), NONE);
+    assert_eq!(unknown::<BTreeMap<String, Job>>(&map(json!({"id": 1, "limit": 7}))), [".é.limit"]);
+}

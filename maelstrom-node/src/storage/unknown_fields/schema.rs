@@ -10,7 +10,7 @@ use std::{
 
 use super::{
     defaults::{FieldDefault, Step},
-    probe::{Edit, MARKER, Prober, RoundTrip, Undecided},
+    probe::{Edit, MARKER, Prober, RoundTrip, Sample, Undecided, has_same_bytes},
     template::Templates,
     tree::{Kind, Node},
 };
@@ -291,6 +291,7 @@ impl Learner<'_> {
             {
                 Role::Ignored
             }
+            Some(_) if is_flattened_variant(&sample)? => Role::Field,
             Some(_) => Role::MapEntry,
         })
     }
@@ -341,6 +342,15 @@ impl Learner<'_> {
         self.classes.push(Class { origin: Some((parent, step)), ..Class::default() });
         self.classes.len() - 1
     }
+}
+
+/// Returns whether a key that allows duplicates is the variant of a flattened enum, rather than the key of a map's entry.
+///
+/// A map can do without any entry, and drops none. A flattened enum needs its variant, and within an `Option` it drops one with invalid content.
+fn is_flattened_variant(sample: &Sample<'_>) -> Result<bool, Undecided> {
+    let Some(without) = sample.probe(Edit::Remove)? else { return Ok(true) };
+
+    Ok(sample.probe(Edit::Value(NESTED_PROBE))?.is_some_and(|output| has_same_bytes(&output, &without)))
 }
 
 /// Returns an FNV-1a hash of an object's keys.

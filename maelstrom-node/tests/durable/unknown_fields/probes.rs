@@ -123,3 +123,24 @@ fn an_escaped_key_does_not_use_up_the_probes() {
     assert_eq!(unknown::<BTreeMap<String, Job>>(&map(json!({"id": 1}))), NONE);
     assert_eq!(unknown::<BTreeMap<String, Job>>(&map(json!({"id": 1, "limit": 7}))), [".é.limit"]);
 }
+
+types! {
+    enum Shape { #[default] Point, Circle { #[serde(default)] size: u8 }, Square { #[serde(default = "super::seven")] size: u8 } }
+    struct Figure<S> { #[serde(flatten)] shape: S }
+    struct NewFigure<S> { #[serde(flatten)] shape: S, #[serde(default)] hidden: bool }
+}
+
+#[test]
+fn a_flattened_enum_is_not_a_map() {
+    let figures = json!([{"Circle": {}}, {"Square": {}}]);
+    let expected = ["[null,Circle,size]=0", "[null,Square,size]=7", "[null,hidden]=false"];
+
+    assert_eq!(declarations::<Vec<NewFigure<Shape>>>(&figures), expected);
+    assert_eq!(declarations::<Vec<NewFigure<Option<Shape>>>>(&figures), expected);
+    assert_eq!(declarations::<BTreeMap<u8, Shape>>(&json!({"1": figures[0]})), ["[null,Circle,size]=0"]);
+
+    for (hidden, expected) in [(false, None), (true, Some("value.hidden"))] {
+        let stored = json!({"Circle": {}, "hidden": hidden});
+        assert_eq!(replace::<NewFigure<Shape>, Figure<Shape>>(&stored, &figures[1]).as_deref(), expected);
+    }
+}

@@ -43,7 +43,7 @@ pub fn check_fields(request: &RawPayload<'_>, known: &[impl AsRef<str>]) -> Resu
 /// Fails if a parameter's text has a field that its type does not read. A flattened parameter has an empty `name`.
 pub(crate) fn check_nested_fields(kind: &str, name: &str, text: &str, round_trip: RoundTrip) -> Result<()> {
     // The handler reports a value that it can't read.
-    let Some(own) = text.contains('{').then(|| round_trip(text)).flatten() else { return Ok(()) };
+    let Some(own) = text.contains('{').then(|| round_trip(text).ok()).flatten() else { return Ok(()) };
 
     // A variant with `#[serde(other)]` is meant to take any name.
     let texts = Comparison { given: text, own: &own, defaults: &Defaults::default() };

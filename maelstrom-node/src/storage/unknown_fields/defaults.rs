@@ -19,6 +19,9 @@ use crate::base::plain_struct::serde_for_struct;
 /// The default of a field that the type writes but never reads, so that any value may be dropped.
 const ANY_VALUE: &str = "*";
 
+/// The maximum number of fields with a declared default in one type. Without it, strings that look like tags could add declarations forever.
+const MAX_DECLARATIONS: usize = 2048;
+
 /// The declared defaults within one type of value.
 #[derive(Clone, Debug, Default)]
 pub struct Defaults {
@@ -114,8 +117,11 @@ impl Defaults {
     fn agrees_with(&self, declaration: &Declaration) -> bool {
         let of_key = self.by_key.get(declaration.key()).map_or(&[][..], Vec::as_slice);
 
-        of_key.contains(declaration)
-            || &*declaration.value == "null" && of_key.iter().all(|other| other.path != declaration.path)
+        of_key.contains(declaration) || &*declaration.value == "null" && !self.has_path_of(declaration)
+    }
+
+    fn has_path_of(&self, declaration: &Declaration) -> bool {
+        self.by_key.get(declaration.key()).into_iter().flatten().any(|other| other.path == declaration.path)
     }
 }
 
@@ -169,6 +175,10 @@ impl Schema {
         // The numbers of the classes depend on earlier texts, and what is stored must not.
         let mut undeclared: Vec<Declaration> = undeclared.into_values().collect();
         undeclared.sort_by_cached_key(|declaration| format!("{declaration:?}"));
+
+        // A changed default is declared even at the limit, since the former one would let an older program drop data.
+        let mut free_slots = declared.by_key.values().map(Vec::len).sum::<usize>()..MAX_DECLARATIONS;
+        undeclared.retain(|declaration| declared.has_path_of(declaration) || free_slots.next().is_some());
         undeclared
     }
 }

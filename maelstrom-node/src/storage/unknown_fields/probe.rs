@@ -35,8 +35,8 @@ thread_local! {
     static IS_IN_PROBE: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Deserializes a text, and serializes the value again. Returns `None` if either fails.
-pub type RoundTrip = fn(&str) -> Option<String>;
+/// Deserializes a text, and serializes the value again. Returns the error's text if either fails.
+pub type RoundTrip = fn(&str) -> Result<String, String>;
 
 /// The probes of a text have reached their limit.
 pub(super) struct Undecided;
@@ -76,11 +76,12 @@ pub(super) enum Edit<'e> {
 }
 
 /// The [`RoundTrip`] of a type.
-pub fn round_trip<T: Serialize + DeserializeOwned>(text: &str) -> Option<String> {
+pub fn round_trip<T: Serialize + DeserializeOwned>(text: &str) -> Result<String, String> {
+    let value = serde_json::from_str::<T>(text).map_err(|error| error.to_string())?;
     let mut written = Vec::new();
 
-    write_json(&mut written, &serde_json::from_str::<T>(text).ok()?).ok()?;
-    String::from_utf8(written).ok()
+    write_json(&mut written, &value).map_err(|error| error.to_string())?;
+    String::from_utf8(written).map_err(|error| error.to_string())
 }
 
 /// A user's `Deserialize` may panic at a probe. That says nothing about the data, so it is not printed.
@@ -131,6 +132,11 @@ impl Prober {
 impl Sample<'_> {
     /// Returns what the type writes for the edited sample, or `None` if the type refuses it.
     pub(super) fn probe(&self, edit: Edit<'_>) -> Result<Option<String>, Undecided> {
+        Ok(self.outcome(edit)?.ok())
+    }
+
+    /// Returns what the type writes for the edited sample, or the text of its error. That text is empty after a panic.
+    pub(super) fn outcome(&self, edit: Edit<'_>) -> Result<Result<String, String>, Undecided> {
         let Prober { round_trip, remaining_bytes } = self.prober;
         if remaining_bytes.get() == 0 {
             return Err(Undecided);
@@ -142,7 +148,7 @@ impl Sample<'_> {
         IS_IN_PROBE.set(true);
         let output = panic::catch_unwind(|| round_trip(&text));
         IS_IN_PROBE.set(false);
-        Ok(output.unwrap_or_default())
+        Ok(output.unwrap_or(Err(String::new())))
     }
 
     /// Returns whether the type accepts an edit, and writes the same as without it.

@@ -29,6 +29,9 @@ const MAX_TUPLE_LEN: usize = 16;
 /// A value that nearly every type refuses, before any code of a user sees it.
 const NESTED_PROBE: &str = r#"[{"?":[[]]}]"#;
 
+/// Serde's errors for a misspelt tag. A validated string has its own error, unless an untagged enum around it hides that.
+const VARIANT_ERRORS: [&str; 2] = ["unknown variant", "did not match any variant"];
+
 /// What probes have shown about one type.
 pub struct Schema {
     round_trip: RoundTrip,
@@ -114,7 +117,7 @@ impl Schema {
 
     /// Returns what the type writes for a text, unless it can't read or write it.
     pub fn round_trip(&self, text: &str) -> Option<String> {
-        (self.round_trip)(text)
+        (self.round_trip)(text).ok()
     }
 
     /// The class of the text's root is 0.
@@ -315,7 +318,10 @@ impl Learner<'_> {
             field.parent().is_some_and(|object| object.index + 1 == field.index)
         } else {
             let misspelt = misspelt(field.text());
-            !sample.probe(Edit::Value(&misspelt))?.is_some_and(|output| output.contains(&misspelt))
+            match sample.outcome(Edit::Value(&misspelt))? {
+                Ok(output) => !output.contains(&misspelt),
+                Err(error) => VARIANT_ERRORS.iter().any(|text| error.contains(text)),
+            }
         };
 
         self.classes[class].is_tag = Some(is_tag);

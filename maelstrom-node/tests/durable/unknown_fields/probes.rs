@@ -144,3 +144,46 @@ fn a_flattened_enum_is_not_a_map() {
         assert_eq!(replace::<NewFigure<Shape>, Figure<Shape>>(&stored, &figures[1]).as_deref(), expected);
     }
 }
+
+types! {
+    #[serde(try_from = "String")]
+    struct Code(String);
+    struct Route { from: Code, to: Code, #[serde(default)] stops: u8 }
+
+    /// An untagged enum hides why a text is refused, so the codes look like tags.
+    #[serde(untagged)]
+    enum Trip { #[default] Unplanned, Planned(Route) }
+
+    #[serde(tag = "kind")]
+    enum Fare { #[default] Free, Day { #[serde(default)] zones: u8 }, Week { #[serde(default = "super::seven")] zones: u8 } }
+    struct Ticket { id: u64, #[serde(flatten)] fare: Fare }
+}
+
+impl TryFrom<String> for Code {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        if text.starts_with("id-") { Ok(Self(text)) } else { Err("no prefix") }
+    }
+}
+
+fn routes(count: usize) -> Value {
+    let route = |n: usize| json!({"from": format!("id-{}", n / 50), "to": format!("id-{}", n % 50)});
+    (0..count).map(route).collect()
+}
+
+#[test]
+fn a_validated_string_is_not_a_tag() {
+    assert_eq!(declarations::<Vec<Route>>(&routes(200)), ["[null,stops]=0"]);
+
+    // The tag of a flattened enum is not the first field.
+    assert_eq!(
+        declarations::<Vec<Ticket>>(&json!([{"id": 1, "kind": "Day"}, {"id": 2, "kind": "Week"}])),
+        ["[null,[kind,Day],zones]=0", "[null,[kind,Week],zones]=7"]
+    );
+}
+
+#[test]
+fn the_number_of_declarations_is_bounded() {
+    assert_eq!(declarations::<Vec<Trip>>(&routes(2_500)).len(), 2_048);
+}

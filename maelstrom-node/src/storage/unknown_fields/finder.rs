@@ -135,6 +135,11 @@ impl<'t> Finder<'_, 't> {
             let cause = match role {
                 // A type that writes a field knows it, even with `skip_deserializing`.
                 Role::Ignored if rewritten == Rewritten::Yes || self.defaults.is_default(field) => continue,
+                Role::Ignored
+                    if rewritten == Rewritten::Unknown && self.learner.is_written(field_class, field, &mut shape)? =>
+                {
+                    continue;
+                }
                 Role::Ignored => Cause::Field,
                 Role::MapEntry
                     if rewritten != Rewritten::Yes && self.learner.is_fallback(class, field, true)? =>

@@ -6,7 +6,7 @@ use std::{cell::Cell, panic};
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::tree::{Kind, MAX_DEPTH, Node};
+use super::tree::{Kind, MAX_DEPTH, Node, Tree};
 use crate::base::wire::write_json;
 
 /// A string that no enum has as a variant.
@@ -114,11 +114,25 @@ impl Prober {
     }
 
     pub(super) fn sample<'s>(&'s self, node: Node<'s>) -> Result<Sample<'s>, Undecided> {
+        self.first_accepted(node, LIMITS)
+    }
+
+    /// Returns a sample in which each array has only one element, if the type accepts that.
+    pub(super) fn narrow_sample<'s>(&'s self, node: Node<'s>) -> Result<Sample<'s>, Undecided> {
+        let narrow = [true, false].map(|shortens_strings| Limits { elements: 1, fields: 48, shortens_strings });
+        self.first_accepted(node, narrow.into_iter().chain(LIMITS))
+    }
+
+    fn first_accepted<'s>(
+        &'s self,
+        node: Node<'s>,
+        limits: impl IntoIterator<Item = Limits>,
+    ) -> Result<Sample<'s>, Undecided> {
         let ancestors = node.ancestors().collect();
         let mut sample = Sample { prober: self, ancestors, limits: LIMITS[0], output: String::new() };
         let is_long = node.root().text().len() > MAX_UNSHORTENED_TEXT_BYTES;
 
-        for limits in LIMITS.into_iter().filter(|limits| is_long || !limits.shortens_strings) {
+        for limits in limits.into_iter().filter(|limits| is_long || !limits.shortens_strings) {
             sample.limits = limits;
 
             if let Some(output) = sample.probe(Edit::None)? {
@@ -175,6 +189,17 @@ impl Sample<'_> {
     /// Whether the type writes a string as often as the sample has it.
     pub(super) fn keeps(&self, string: &str) -> bool {
         self.output.matches(string).count() >= self.text(Edit::None).matches(string).count()
+    }
+
+    /// Whether the type writes the sample's field. Its object may have moved, so each object at that path has to have the field.
+    pub(super) fn writes_field(&self) -> bool {
+        let output = Tree::parse(&self.output);
+        let mut objects = vec![output.root()];
+
+        for ancestor in self.ancestors[1..].iter().rev().skip(1) {
+            objects = objects.into_iter().flat_map(Node::children).filter(|node| node.key() == ancestor.key()).collect();
+        }
+        !objects.is_empty() && objects.iter().all(|object| object.fields().get(self.ancestors[0].key()).is_some())
     }
 
     fn text(&self, edit: Edit<'_>) -> String {

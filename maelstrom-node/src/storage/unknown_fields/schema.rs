@@ -59,6 +59,8 @@ pub(super) struct Class {
 
     /// The role of a field in each [shape](shape_of) of its object.
     roles: BTreeMap<u64, Role>,
+    /// Whether an ignored field is written, in each shape of its object.
+    written: BTreeMap<u64, bool>,
     is_tag: Option<bool>,
     is_discarded: Option<bool>,
     /// For each value of a tag, the class of the object with that tag.
@@ -276,6 +278,26 @@ impl Learner<'_> {
             None => self.prober.sample(field)?.ignores(Edit::Value(NESTED_PROBE))?,
         };
         Ok(*self.classes[class].is_discarded.insert(is_discarded))
+    }
+
+    /// Returns whether the type writes a field that it ignores, such as the tag of a struct. `shape` caches the object's shape.
+    pub(super) fn is_written(
+        &mut self,
+        class: ClassId,
+        field: Node<'_>,
+        shape: &mut Option<u64>,
+    ) -> Result<bool, Undecided> {
+        let shape = *shape.get_or_insert_with(|| shape_of(field.parent().expect("a field is in an object")));
+        let written = &mut self.classes[class].written;
+        if let Some(known) = written.get(&shape) {
+            return Ok(*known);
+        }
+
+        let is_written = self.prober.narrow_sample(field)?.writes_field();
+        if written.len() < MAX_FIELDS {
+            written.insert(shape, is_written);
+        }
+        Ok(is_written)
     }
 
     /// A derived struct refuses a duplicate of each field that it knows, also under an alias. Maps and unknown fields allow duplicates.

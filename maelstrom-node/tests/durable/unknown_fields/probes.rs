@@ -187,3 +187,25 @@ fn a_validated_string_is_not_a_tag() {
 fn the_number_of_declarations_is_bounded() {
     assert_eq!(declarations::<Vec<Trip>>(&routes(2_500)).len(), 2_048);
 }
+
+types! {
+    #[serde(tag = "kind")]
+    struct Label { id: u64, #[serde(skip_deserializing)] uses: u8 }
+
+    #[serde(tag = "kind")]
+    enum Mark { #[default] Blank, Plain { id: u64 }, Capped { limit: Option<u8> } }
+}
+
+#[test]
+fn a_field_that_is_only_written_is_known_within_a_set() {
+    let label = |id: u64| json!({"kind": "Label", "id": id, "uses": 3});
+    let mut labels = json!([label(2), label(1)]);
+    assert_eq!(unknown::<BTreeSet<Label>>(&labels.to_string()), NONE);
+
+    labels[1]["limit"] = json!(7);
+    assert_eq!(unknown::<BTreeSet<Label>>(&labels.to_string()), ["[].limit"]);
+
+    // Another element writes a field with the name of the unknown one.
+    let marks = json!([{"kind": "Capped"}, {"kind": "Plain", "id": 1, "limit": 7}]);
+    assert_eq!(unknown::<BTreeSet<Mark>>(&marks.to_string()), ["[].limit"]);
+}

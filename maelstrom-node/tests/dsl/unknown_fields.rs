@@ -277,3 +277,38 @@ fn a_request_over_http_may_have_no_unknown_field_at_any_depth() {
         node.request(&plain).unwrap();
     }
 }
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "kind")]
+enum Payment {
+    Sale {
+        id: Option<u64>,
+    },
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Default)]
+struct Books;
+
+#[maelstrom::node]
+impl Books {
+    #[rpc]
+    fn enter(_payments: Option<Vec<Payment>>, _line: Option<Line>) {}
+}
+
+#[test]
+fn a_fallback_variant_takes_any_fields_over_http() {
+    let refund = json!({"kind": "refund", "id": 1});
+    let mut node = start::<Books>();
+
+    for (field, value, unknown) in [
+        ("payments", json!([refund]), None),
+        ("payments", json!([refund, {"kind": "Sale", "di": 1}]), Some("`payments[].di`, the nearest known one is `id`")),
+        ("line", json!({"item": "tea", "state": "Lost", "cuont": 1}), Some("`line.cuont`, the nearest known one is `count`")),
+    ] {
+        let error = node.request(json!({"type": "enter", field: value, "$http": true})).err();
+        let expected = unknown.map(|unknown| format!("`enter`: unknown field {unknown}"));
+        assert_eq!(error.map(|error| error.text().to_owned()), expected);
+    }
+}

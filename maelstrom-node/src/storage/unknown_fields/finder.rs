@@ -20,6 +20,8 @@ pub(super) struct Loss<'t> {
 pub(super) enum Cause {
     Field,
     Variant,
+    /// An unknown variant in the tag of an internally tagged enum.
+    Tag,
     Undecided,
 }
 
@@ -60,7 +62,7 @@ impl Loss<'_> {
     pub(super) fn describe(&self, offset: usize) -> Unknown {
         let kind = match self.cause {
             Cause::Field => UnknownKind::Field { missing: self.missing_fields() },
-            Cause::Variant => UnknownKind::Variant,
+            Cause::Variant | Cause::Tag => UnknownKind::Variant,
             Cause::Undecided => UnknownKind::Undecided,
         };
         Unknown { path: self.node.path_from(offset), kind }
@@ -104,7 +106,8 @@ impl<'t> Finder<'_, 't> {
             Kind::Object => self.compare_fields(class, given, own, place, depth + 1)?,
             Kind::Array => self.compare_elements(class, given, own, place, depth + 1)?,
             Kind::String if self.learner.is_fallback(class, given, false)? => {
-                self.losses.push(Loss { node: given, cause: Cause::Variant, holder: place });
+                let cause = if self.learner.is_internal_tag(class, given)? { Cause::Tag } else { Cause::Variant };
+                self.losses.push(Loss { node: given, cause, holder: place });
             }
             _ => {}
         }

@@ -75,12 +75,20 @@ impl Schema {
         distinct.take(limit).map(|loss| loss.describe(0)).collect()
     }
 
-    /// Returns the first unknown data that is no variant.
+    /// Returns the first unknown data that is neither a variant nor a field of an unknown variant.
     pub(crate) fn first_unknown_field(&mut self, texts: Comparison<'_>) -> Option<Unknown> {
         let (given, own) = (Tree::parse(texts.given), Tree::parse(texts.own));
         let losses = finder::find(self, given.root(), own.root(), texts.defaults);
 
-        losses.iter().find(|loss| loss.cause != Cause::Variant).map(|loss| loss.describe(0))
+        let object_of = |loss: &Loss<'_>| loss.node.parent().map(|object| object.index);
+        let variants: BTreeSet<_> = losses.iter().filter(|loss| loss.cause == Cause::Tag).map(object_of).collect();
+
+        let is_reported = |loss: &&Loss<'_>| match loss.cause {
+            Cause::Field => !variants.contains(&object_of(loss)),
+            Cause::Variant | Cause::Tag => false,
+            Cause::Undecided => true,
+        };
+        losses.iter().find(is_reported).map(|loss| loss.describe(0))
     }
 
     /// Returns whether a text has any unknown data.

@@ -62,6 +62,7 @@ pub(super) struct Class {
     /// Whether an ignored field is written, in each shape of its object.
     written: BTreeMap<u64, bool>,
     is_tag: Option<bool>,
+    is_internal_tag: Option<bool>,
     is_discarded: Option<bool>,
     /// For each value of a tag, the class of the object with that tag.
     variants: BTreeMap<Box<str>, ClassId>,
@@ -269,6 +270,17 @@ impl Learner<'_> {
             class.fallbacks.insert(name.into(), is_fallback);
         }
         Ok(is_fallback)
+    }
+
+    /// Returns whether a string is the tag of an internally tagged enum, so that the other fields of its object belong to the variant.
+    pub(super) fn is_internal_tag(&mut self, class: ClassId, string: Node<'_>) -> Result<bool, Undecided> {
+        let is_internal_tag = if let Some(known) = self.classes[class].is_internal_tag {
+            known
+        } else {
+            let outcome = self.prober.sample(string)?.outcome(Edit::Value(NESTED_PROBE))?;
+            outcome.is_err_and(|error| error.contains("expected variant identifier"))
+        };
+        Ok(*self.classes[class].is_internal_tag.insert(is_internal_tag))
     }
 
     /// Returns whether a known field takes any value and is never written, as a `Value` with `skip_serializing` is.

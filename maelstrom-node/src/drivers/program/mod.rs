@@ -159,10 +159,12 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     unix::discard_if_closed();
     logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
+        crate::storage::hide_panics_of_probes();
         return lockstep::drive(node, interception, stdout);
     }
 
     logging::one_line::escape_panic_messages();
+    crate::storage::hide_panics_of_probes();
 
     if let Some(embedded) = node.messages.embedded_anywhere() {
         (embedded.check_thread)().map_err(Error::not_supported)?;

@@ -1,10 +1,12 @@
 //! Compares a given text by position with the text that its type writes, and lists what is lost.
 
+use std::collections::BTreeMap;
+
 use super::{
     Defaults, Schema, Unknown, UnknownKind,
     probe::Undecided,
     schema::{ClassId, Learner, Rewritten, Role, Sequence},
-    tree::{Kind, MAX_DEPTH, Node},
+    tree::{Kind, MAX_DEPTH, Node, unescaped},
 };
 use crate::storage::members::unquoted;
 
@@ -37,7 +39,13 @@ struct Finder<'s, 't> {
     learner: Learner<'s>,
     defaults: &'s Defaults,
     losses: Vec<Loss<'t>>,
+    strings: Gains<'t>,
+    keys: Gains<'t>,
 }
+
+/// How much more often the type's own text has each string or key than the given text. The first use counts them.
+#[derive(Default)]
+struct Gains<'t>(Option<BTreeMap<(&'t str, &'t str), isize>>);
 
 /// Returns the losses in the order of the text.
 pub(super) fn find<'t>(
@@ -50,7 +58,8 @@ pub(super) fn find<'t>(
         return Vec::new();
     }
 
-    let mut finder = Finder { learner: schema.learner(given.text()), defaults, losses: Vec::new() };
+    let (losses, strings, keys) = Default::default();
+    let mut finder = Finder { learner: schema.learner(given.text()), defaults, losses, strings, keys };
     if finder.compare(0, given, Place::At(own), 0).is_err() {
         finder.losses.push(Loss { node: given, cause: Cause::Undecided, holder: Place::Within(own) });
     }
@@ -105,7 +114,7 @@ impl<'t> Finder<'_, 't> {
             _ if depth > MAX_DEPTH => {}
             Kind::Object => self.compare_fields(class, given, own, place, depth + 1)?,
             Kind::Array => self.compare_elements(class, given, own, place, depth + 1)?,
-            Kind::String if self.learner.is_fallback(class, given, false)? => {
+            Kind::String if !self.is_written_back(given, place) && self.learner.is_fallback(class, given, false)? => {
                 let cause = if self.learner.is_internal_tag(class, given)? { Cause::Tag } else { Cause::Variant };
                 self.losses.push(Loss { node: given, cause, holder: place });
             }
@@ -145,7 +154,7 @@ impl<'t> Finder<'_, 't> {
                 }
                 Role::Ignored => Cause::Field,
                 Role::MapEntry
-                    if rewritten != Rewritten::Yes && self.learner.is_fallback(class, field, true)? =>
+                    if !self.is_key_written_back(field, place, rewritten) && self.learner.is_fallback(class, field, true)? =>
                 {
                     Cause::Variant
                 }
@@ -171,6 +180,20 @@ impl<'t> Finder<'_, 't> {
         Ok(())
     }
 
+    /// Returns whether the type writes a string again. Such a string needs no probe, at which a user's parser might panic.
+    fn is_written_back(&mut self, string: Node<'t>, place: Place<'t>) -> bool {
+        match place {
+            Place::At(own) => unescaped(own.text()) == unescaped(string.text()),
+            Place::Within(own) => self.strings.is_kept(string, own, |node| {
+                (node.kind() == Kind::String).then(|| (node.key(), node.text()))
+            }),
+        }
+    }
+
+    fn is_key_written_back(&mut self, entry: Node<'t>, place: Place<'t>, rewritten: Rewritten) -> bool {
+        rewritten == Rewritten::Yes || self.keys.is_kept(entry, place.node(), |node| Some((node.key(), "")))
+    }
+
     fn compare_elements(
         &mut self,
         class: ClassId,
@@ -193,6 +216,26 @@ impl<'t> Finder<'_, 't> {
             self.compare(element_class, element, place.of_item(counterparts.next()), depth)?;
         }
         Ok(())
+    }
+}
+
+impl<'t> Gains<'t> {
+    /// Returns whether the text around `own` has the name of a given value as often as the given text does.
+    fn is_kept(
+        &mut self,
+        given: Node<'t>,
+        own: Node<'t>,
+        name_of: impl Fn(Node<'t>) -> Option<(&'t str, &'t str)>,
+    ) -> bool {
+        let gains = self.0.get_or_insert_with(|| {
+            let mut gains = BTreeMap::new();
+
+            for (node, step) in [(given, -1), (own, 1)] {
+                node.tree().nodes().filter_map(&name_of).for_each(|name| *gains.entry(name).or_default() += step);
+            }
+            gains
+        });
+        name_of(given).is_some_and(|name| gains[&name] >= 0)
     }
 }
 

@@ -132,6 +132,10 @@ impl<'t> Node<'t> {
         self.slot().children
     }
 
+    pub(super) fn tree(self) -> &'t Tree<'t> {
+        self.tree
+    }
+
     pub(super) fn root(self) -> Self {
         self.tree.root()
     }

@@ -209,3 +209,28 @@ fn a_field_that_is_only_written_is_known_within_a_set() {
     let marks = json!([{"kind": "Capped"}, {"kind": "Plain", "id": 1, "limit": 7}]);
     assert_eq!(unknown::<BTreeSet<Mark>>(&marks.to_string()), ["[].limit"]);
 }
+
+thread_local! {
+    static PARSED: std::cell::RefCell<BTreeSet<String>> = const { std::cell::RefCell::new(BTreeSet::new()) };
+}
+
+types! {
+    #[serde(from = "String")]
+    struct Name(String);
+}
+
+impl From<String> for Name {
+    fn from(text: String) -> Self {
+        PARSED.with_borrow_mut(|parsed| parsed.insert(text.clone()));
+        Self(text)
+    }
+}
+
+#[test]
+fn a_parser_gets_no_probe_for_a_string_that_is_written_back() {
+    assert_eq!(unknown::<BTreeSet<Name>>(r#"["b","a"]"#), NONE);
+    assert_eq!(unknown::<Vec<Name>>(r#"["\u0061"]"#), NONE);
+    assert_eq!(unknown::<BTreeSet<BTreeMap<Name, u8>>>(r#"[{"b":1},{"a":1}]"#), NONE);
+
+    assert_eq!(Vec::from_iter(PARSED.take()), ["a", "b"]);
+}

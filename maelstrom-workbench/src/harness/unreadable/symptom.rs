@@ -99,7 +99,8 @@ pub(super) fn bad_delta(line: &str) -> Option<(&str, Flaw)> {
 
     let reason = rest.strip_prefix(": a delta can't be read, and is kept for other versions: ")?;
 
-    Some((field, flaw_at("", without_position(reason))))
+    // Release 17ff5426 can't read the declaration of a default. It keeps that delta and passes it on, which is all that it has to do.
+    (!reason.contains("$default {")).then(|| (field, flaw_at("", without_position(reason))))
 }
 
 impl Flaw {
@@ -152,6 +153,19 @@ mod tests {
         let error = "reading \"a: b\" from the storage in /data/storage.wal: JSON error: missing field `term` at line \
                      1 column 9";
         assert_eq!(bad_value(error), Some(("the stored value \"a: b\"".to_owned(), missing("term"))));
+    }
+
+    #[test]
+    fn a_declared_default_that_release_17ff5426_cannot_read_is_no_symptom() {
+        let line = |reason: &str| format!("gossip of `cart`: a delta can't be read, and is kept for other versions: {reason}");
+
+        for (reason, is_symptom) in [
+            (r#"invalid type: string "$default {\"path\":[],\"value\":\"0\"}", expected a map"#, false),
+            (r#"unknown variant `$default {"path":[],"value":"0"}`, expected `Add`"#, false),
+            (r#"invalid type: string "two", expected a map"#, true),
+        ] {
+            assert_eq!(bad_delta(&line(reason)).is_some(), is_symptom, "{reason}");
+        }
     }
 
     #[test]

@@ -3,6 +3,8 @@
 //! Values that the type reads in the same way share a [`Class`]: all elements of a list do, and all values of a map. Each field of a struct,
 //! each position of a tuple, and each variant of a tagged enum has its own.
 
+mod variants;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -12,15 +14,13 @@ use super::{
     defaults::{FieldDefault, Step},
     probe::{Edit, MARKER, Prober, RoundTrip, Sample, Undecided, has_same_bytes},
     template::Templates,
-    tree::{Kind, Node},
+    tree::Node,
 };
 
 /// The cache is cleared if it has more classes.
 const MAX_CLASSES: usize = 1 << 14;
 /// An object with more distinct keys is treated as a map, even if it refuses duplicate keys.
 const MAX_FIELDS: usize = 512;
-/// Further variants of an enum share one class.
-const MAX_VARIANTS: usize = 128;
 /// If a field has had the same role in this many shapes, it has that role in all.
 const MAX_AGREEING_SHAPES: usize = 64;
 /// The longest tuple that serde supports.
@@ -28,9 +28,6 @@ const MAX_TUPLE_LEN: usize = 16;
 
 /// A value that nearly every type refuses, before any code of a user sees it.
 const NESTED_PROBE: &str = r#"[{"?":[[]]}]"#;
-
-/// Serde's errors for a misspelt tag. A validated string has its own error, unless an untagged enum around it hides that.
-const VARIANT_ERRORS: [&str; 2] = ["unknown variant", "did not match any variant"];
 
 /// What probes have shown about one type.
 pub struct Schema {
@@ -143,30 +140,6 @@ impl fmt::Debug for Schema {
 }
 
 impl Learner<'_> {
-    /// Returns the class of an object's variant, which is the given class unless the object has a tag.
-    pub(super) fn variant(&mut self, mut class: ClassId, object: Node<'_>) -> Result<ClassId, Undecided> {
-        for field in object.children().filter(|field| field.kind() == Kind::String) {
-            let known = self.classes[class].fields.get(field.key()).map(|known| self.classes[*known].is_tag);
-            if known == Some(Some(false)) || !may_be_variant(field.text()) {
-                continue;
-            }
-
-            let (role, tag) = self.role(class, field, Rewritten::Yes, &mut None)?;
-            if role != Role::Field || !self.is_tag(tag, field)? {
-                self.classes[tag].is_tag.get_or_insert(false);
-                continue;
-            }
-
-            if let Some(variant) = self.classes[tag].variants.get(field.text()) {
-                class = *variant;
-            } else if self.classes[tag].variants.len() < MAX_VARIANTS {
-                class = self.add(class, Step::Tag(field.key().into(), field.text().into()));
-                self.classes[tag].variants.insert(field.text().into(), class);
-            }
-        }
-        Ok(class)
-    }
-
     /// Returns how an object of this class reads a field, and the class of that field's value. `shape` caches the object's shape.
     pub(super) fn role(
         &mut self,
@@ -240,49 +213,6 @@ impl Learner<'_> {
         }
     }
 
-    /// Returns whether a string, or the key of a map's entry, is read as the variant with `#[serde(other)]`.
-    pub(super) fn is_fallback(
-        &mut self,
-        class: ClassId,
-        node: Node<'_>,
-        is_key: bool,
-    ) -> Result<bool, Undecided> {
-        let (name, edit) =
-            if is_key { (node.key(), Edit::Key(MARKER)) } else { (node.text(), Edit::Value(MARKER)) };
-        let class = &mut self.classes[class];
-
-        if class.lacks_fallback {
-            return Ok(false);
-        }
-        if let Some(known) = class.fallbacks.get(name) {
-            return Ok(*known);
-        }
-
-        let sample = self.prober.sample(node)?;
-        let Some(output) = sample.probe(edit)?.filter(|output| !sample.has_marker(output)) else {
-            class.lacks_fallback = true;
-            return Ok(false);
-        };
-
-        // The fallback's own name is read in the same way, but it is written again.
-        let is_fallback = sample.is_unchanged(&output)? && !sample.keeps(name);
-        if class.fallbacks.len() < MAX_FIELDS {
-            class.fallbacks.insert(name.into(), is_fallback);
-        }
-        Ok(is_fallback)
-    }
-
-    /// Returns whether a string is the tag of an internally tagged enum, so that the other fields of its object belong to the variant.
-    pub(super) fn is_internal_tag(&mut self, class: ClassId, string: Node<'_>) -> Result<bool, Undecided> {
-        let is_internal_tag = if let Some(known) = self.classes[class].is_internal_tag {
-            known
-        } else {
-            let outcome = self.prober.sample(string)?.outcome(Edit::Value(NESTED_PROBE))?;
-            outcome.is_err_and(|error| error.contains("expected variant identifier"))
-        };
-        Ok(*self.classes[class].is_internal_tag.insert(is_internal_tag))
-    }
-
     /// Returns whether a known field takes any value and is never written, as a `Value` with `skip_serializing` is.
     pub(super) fn is_discarded(&mut self, class: ClassId, field: Node<'_>) -> Result<bool, Undecided> {
         let is_discarded = match self.classes[class].is_discarded {
@@ -333,36 +263,6 @@ impl Learner<'_> {
         })
     }
 
-    /// Returns whether a string selects the variant of the object around it.
-    fn is_tag(&mut self, class: ClassId, field: Node<'_>) -> Result<bool, Undecided> {
-        if let Some(is_tag) = self.classes[class].is_tag {
-            return Ok(is_tag);
-        }
-        let sample = self.prober.sample(field)?;
-
-        // A field with an enum also accepts its variant as an object. So does an adjacent tag, which has only the content beside it.
-        let has_two_fields = field.parent().is_some_and(|object| object.len() == 2);
-        let is_plain_enum =
-            !has_two_fields && sample.probe(Edit::Value(&format!("{{{}:null}}", field.text())))?.is_some();
-
-        let is_tag = if is_plain_enum {
-            false
-        } else if cfg!(panic = "abort") {
-            // A user's parser may panic at a misspelt text, which would end the process. Serde writes a tag as the first field.
-            field.parent().is_some_and(|object| object.index + 1 == field.index)
-        } else {
-            let misspelt = misspelt(field.text());
-            match sample.outcome(Edit::Value(&misspelt))? {
-                Ok(output) => !output.contains(&misspelt),
-                Err(error) => VARIANT_ERRORS.iter().any(|text| error.contains(text)),
-            }
-        };
-
-        self.classes[class].is_tag = Some(is_tag);
-        self.tag_keys.extend(is_tag.then(|| field.key().into()));
-        Ok(is_tag)
-    }
-
     fn field(&mut self, class: ClassId, key: &str) -> ClassId {
         if let Some(field) = self.classes[class].fields.get(key) {
             return *field;
@@ -397,24 +297,4 @@ fn is_flattened_variant(sample: &Sample<'_>) -> Result<bool, Undecided> {
 fn shape_of(object: Node<'_>) -> u64 {
     let bytes = object.children().flat_map(|field| field.key().bytes());
     bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
-}
-
-/// Rules out dates, ids and prose, whose types may refuse a misspelt text as a tag does.
-fn may_be_variant(string: &str) -> bool {
-    string.len() <= 80
-        && !string.contains('\\')
-        && string.bytes().any(|byte| byte.is_ascii_alphabetic())
-        && string.bytes().filter(u8::is_ascii_digit).count() < 4
-}
-
-/// Replaces the first letter. The result is still a valid name or address, but no variant.
-fn misspelt(string: &str) -> String {
-    let position = string.find(|letter: char| letter.is_ascii_alphabetic()).unwrap_or(1);
-    let letter = match string.as_bytes()[position] {
-        b'q' => "z",
-        b'Q' => "Z",
-        b'A'..=b'Z' => "Q",
-        _ => "q",
-    };
-    [&string[..position], letter, &string[position + 1..]].concat()
 }

@@ -304,8 +304,16 @@ fn a_fallback_variant_takes_any_fields_over_http() {
 
     for (field, value, unknown) in [
         ("payments", json!([refund]), None),
-        ("payments", json!([refund, {"kind": "Sale", "di": 1}]), Some("`payments[].di`, the nearest known one is `id`")),
-        ("line", json!({"item": "tea", "state": "Lost", "cuont": 1}), Some("`line.cuont`, the nearest known one is `count`")),
+        (
+            "payments",
+            json!([refund, {"kind": "Sale", "di": 1}]),
+            Some("`payments[].di`, the nearest known one is `id`"),
+        ),
+        (
+            "line",
+            json!({"item": "tea", "state": "Lost", "cuont": 1}),
+            Some("`line.cuont`, the nearest known one is `count`"),
+        ),
     ] {
         let error = node.request(json!({"type": "enter", field: value, "$http": true})).err();
         let expected = unknown.map(|unknown| format!("`enter`: unknown field {unknown}"));

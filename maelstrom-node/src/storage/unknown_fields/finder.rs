@@ -114,8 +114,12 @@ impl<'t> Finder<'_, 't> {
             _ if depth > MAX_DEPTH => {}
             Kind::Object => self.compare_fields(class, given, own, place, depth + 1)?,
             Kind::Array => self.compare_elements(class, given, own, place, depth + 1)?,
-            Kind::String if !self.is_written_back(given, place) && self.learner.is_fallback(class, given, false)? => {
-                let cause = if self.learner.is_internal_tag(class, given)? { Cause::Tag } else { Cause::Variant };
+            Kind::String
+                if !self.is_written_back(given, place)
+                    && self.learner.is_fallback(class, given, false)? =>
+            {
+                let cause =
+                    if self.learner.is_internal_tag(class, given)? { Cause::Tag } else { Cause::Variant };
                 self.losses.push(Loss { node: given, cause, holder: place });
             }
             _ => {}
@@ -148,13 +152,15 @@ impl<'t> Finder<'_, 't> {
                 // A type that writes a field knows it, even with `skip_deserializing`.
                 Role::Ignored if rewritten == Rewritten::Yes || self.defaults.is_default(field) => continue,
                 Role::Ignored
-                    if rewritten == Rewritten::Unknown && self.learner.is_written(field_class, field, &mut shape)? =>
+                    if rewritten == Rewritten::Unknown
+                        && self.learner.is_written(field_class, field, &mut shape)? =>
                 {
                     continue;
                 }
                 Role::Ignored => Cause::Field,
                 Role::MapEntry
-                    if !self.is_key_written_back(field, place, rewritten) && self.learner.is_fallback(class, field, true)? =>
+                    if !self.is_key_written_back(field, place, rewritten)
+                        && self.learner.is_fallback(class, field, true)? =>
                 {
                     Cause::Variant
                 }
@@ -231,7 +237,10 @@ impl<'t> Gains<'t> {
             let mut gains = BTreeMap::new();
 
             for (node, step) in [(given, -1), (own, 1)] {
-                node.tree().nodes().filter_map(&name_of).for_each(|name| *gains.entry(name).or_default() += step);
+                node.tree()
+                    .nodes()
+                    .filter_map(&name_of)
+                    .for_each(|name| *gains.entry(name).or_default() += step);
             }
             gains
         });

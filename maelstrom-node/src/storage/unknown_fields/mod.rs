@@ -81,7 +81,8 @@ impl Schema {
         let losses = finder::find(self, given.root(), own.root(), texts.defaults);
 
         let object_of = |loss: &Loss<'_>| loss.node.parent().map(|object| object.index);
-        let variants: BTreeSet<_> = losses.iter().filter(|loss| loss.cause == Cause::Tag).map(object_of).collect();
+        let variants: BTreeSet<_> =
+            losses.iter().filter(|loss| loss.cause == Cause::Tag).map(object_of).collect();
 
         let is_reported = |loss: &&Loss<'_>| match loss.cause {
             Cause::Field => !variants.contains(&object_of(loss)),

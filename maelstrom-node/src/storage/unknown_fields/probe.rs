@@ -119,7 +119,8 @@ impl Prober {
 
     /// Returns a sample in which each array has only one element, if the type accepts that.
     pub(super) fn narrow_sample<'s>(&'s self, node: Node<'s>) -> Result<Sample<'s>, Undecided> {
-        let narrow = [true, false].map(|shortens_strings| Limits { elements: 1, fields: 48, shortens_strings });
+        let narrow =
+            [true, false].map(|shortens_strings| Limits { elements: 1, fields: 48, shortens_strings });
         self.first_accepted(node, narrow.into_iter().chain(LIMITS))
     }
 
@@ -197,9 +198,14 @@ impl Sample<'_> {
         let mut objects = vec![output.root()];
 
         for ancestor in self.ancestors[1..].iter().rev().skip(1) {
-            objects = objects.into_iter().flat_map(Node::children).filter(|node| node.key() == ancestor.key()).collect();
+            objects = objects
+                .into_iter()
+                .flat_map(Node::children)
+                .filter(|node| node.key() == ancestor.key())
+                .collect();
         }
-        !objects.is_empty() && objects.iter().all(|object| object.fields().get(self.ancestors[0].key()).is_some())
+        !objects.is_empty()
+            && objects.iter().all(|object| object.fields().get(self.ancestors[0].key()).is_some())
     }
 
     fn text(&self, edit: Edit<'_>) -> String {

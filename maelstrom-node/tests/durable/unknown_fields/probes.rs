@@ -45,7 +45,10 @@ fn a_value_that_is_changed_and_moved_is_not_removed() {
     assert_eq!(replace::<Value, Board>(&stored, &json!({})), None);
 
     let stored = json!({"Pending": marked});
-    assert_eq!(replace::<Value, Phase>(&stored, &json!({"Running": task(1, 1)})).unwrap(), "value.Pending.limit");
+    assert_eq!(
+        replace::<Value, Phase>(&stored, &json!({"Running": task(1, 1)})).unwrap(),
+        "value.Pending.limit"
+    );
     assert_eq!(replace::<Value, Phase>(&stored, &json!({"Done": {"id": 1}})), None);
 }
 

@@ -157,7 +157,9 @@ mod tests {
 
     #[test]
     fn a_declared_default_that_release_17ff5426_cannot_read_is_no_symptom() {
-        let line = |reason: &str| format!("gossip of `cart`: a delta can't be read, and is kept for other versions: {reason}");
+        let line = |reason: &str| {
+            format!("gossip of `cart`: a delta can't be read, and is kept for other versions: {reason}")
+        };
 
         for (reason, is_symptom) in [
             (r#"invalid type: string "$default {\"path\":[],\"value\":\"0\"}", expected a map"#, false),

@@ -14,7 +14,11 @@ const VARIANT_ERRORS: [&str; 2] = ["unknown variant", "did not match any variant
 
 impl Learner<'_> {
     /// Returns the class of an object's variant, which is the given class unless the object has a tag.
-    pub(in crate::storage::unknown_fields) fn variant(&mut self, mut class: ClassId, object: Node<'_>) -> Result<ClassId, Undecided> {
+    pub(in crate::storage::unknown_fields) fn variant(
+        &mut self,
+        mut class: ClassId,
+        object: Node<'_>,
+    ) -> Result<ClassId, Undecided> {
         for field in object.children().filter(|field| field.kind() == Kind::String) {
             let known = self.classes[class].fields.get(field.key()).map(|known| self.classes[*known].is_tag);
             if known == Some(Some(false)) || !may_be_variant(field.text()) {
@@ -70,7 +74,11 @@ impl Learner<'_> {
     }
 
     /// Returns whether a string is the tag of an internally tagged enum, so that the other fields of its object belong to the variant.
-    pub(in crate::storage::unknown_fields) fn is_internal_tag(&mut self, class: ClassId, string: Node<'_>) -> Result<bool, Undecided> {
+    pub(in crate::storage::unknown_fields) fn is_internal_tag(
+        &mut self,
+        class: ClassId,
+        string: Node<'_>,
+    ) -> Result<bool, Undecided> {
         let is_internal_tag = if let Some(known) = self.classes[class].is_internal_tag {
             known
         } else {

@@ -76,6 +76,9 @@ pub(super) enum Edit<'e> {
 }
 
 /// The [`RoundTrip`] of a type.
+///
+/// # Errors
+/// If the type can't deserialize the text, or can't serialize the value.
 pub fn round_trip<T: Serialize + DeserializeOwned>(text: &str) -> Result<String, String> {
     let value = serde_json::from_str::<T>(text).map_err(|error| error.to_string())?;
     let mut written = Vec::new();

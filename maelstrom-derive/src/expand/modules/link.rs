@@ -239,19 +239,15 @@ impl Linked<'_> {
 
         for (position, &(option, method)) in options.iter().enumerate() {
             let found = self.find(option, method);
+            errors.add_result(found.clone().map(drop));
             if options[..position].iter().any(|(_, earlier)| *earlier == method) {
-                errors.add_result(found.map(drop));
                 continue;
             }
 
-            // As the parameter's type, the error keeps rustc from reporting the function's callers.
             let constructor = format_ident!("{}", constructor(method));
-            let (part, events, index) = match found.map_err(syn::Error::into_compile_error) {
-                Ok(found) => found,
-                Err(error) => {
-                    tokens.extend(quote!(fn #constructor(_: #error) -> Self { ::core::unimplemented!() }));
-                    continue;
-                }
+            let Ok((part, events, index)) = found else {
+                tokens.extend(quote!(fn #constructor(_: impl ::core::marker::Sized) -> Self { ::core::unimplemented!() }));
+                continue;
             };
 
             let (ty, field) =

@@ -43,8 +43,6 @@ pub(crate) struct State {
     disk: Option<Disk>,
     cached: Option<CachedSnapshot>,
     owner: Owner,
-    /// After how many changes the unwritable values are counted again. `None` if there are none.
-    changes_until_count: Option<usize>,
 }
 
 /// A snapshot takes a pass over the state, so the comparisons with all peers share one.
@@ -62,6 +60,8 @@ struct Owner {
     changes: Vec<Decoded>,
     /// The hashes of the errors that were logged.
     complaints: BTreeSet<u64>,
+    /// After how many changes the unwritable values are counted again. `None` if there are none.
+    changes_until_count: Option<usize>,
 }
 
 impl State {
@@ -82,8 +82,8 @@ impl State {
                 on_change,
                 changes: Vec::new(),
                 complaints: BTreeSet::new(),
+                changes_until_count: None,
             },
-            changes_until_count: None,
         };
         if !options.durable {
             // The field stores only the names of peers.
@@ -200,7 +200,7 @@ impl State {
         }
         self.log.push(Entry { delta, fidelity: merged.fidelity, source: source.cloned() });
 
-        match &mut self.changes_until_count {
+        match &mut self.owner.changes_until_count {
             Some(0) => self.count_unwritable(ctx),
             Some(changes) => *changes -= 1,
             None => {}
@@ -212,8 +212,8 @@ impl State {
         const VALUES_PER_CHANGE: usize = 64;
 
         let (unwritable, values) = self.store.count_unwritable(self.owner.field);
-        let had_any = self.changes_until_count.is_some();
-        self.changes_until_count = (unwritable.entries > 0).then_some(values / VALUES_PER_CHANGE);
+        let had_any = self.owner.changes_until_count.is_some();
+        self.owner.changes_until_count = (unwritable.entries > 0).then_some(values / VALUES_PER_CHANGE);
 
         if had_any || unwritable.entries > 0 {
             steps::note_unwritable(ctx, unwritable);

@@ -2,11 +2,13 @@
 //!
 //! - [`supervised`] tells `maelstrom-host` what the node is working on, and skips work that has ended the process before.
 //! - [`openapi`] gives that host the node's OpenAPI document.
+//! - [`http`] checks the fields of a request that has come over HTTP.
 //! - [`wrapper`] has what a *wrapper* needs: a node that runs another node in an inner engine, as `Replicated` does.
 //!
 //! The engine calls only the functions of this file. They stand in the order of a node's life.
 
 pub(crate) mod copies;
+mod http;
 pub(crate) mod openapi;
 mod supervised;
 pub(crate) mod wrapper;
@@ -15,7 +17,10 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-pub(super) use self::supervised::{begin_keyed_request, begin_timer};
+pub(super) use self::{
+    http::refuse_over_http,
+    supervised::{begin_keyed_request, begin_timer},
+};
 use self::{openapi::OpenApiSource, supervised::FailingTimers};
 use crate::{
     base::{error::Result, wire::RawMessage},

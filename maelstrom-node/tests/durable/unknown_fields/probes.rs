@@ -100,7 +100,9 @@ impl TryFrom<String> for Sentence {
 fn a_long_string_does_not_use_up_the_probes() {
     let article = |repeats: usize| {
         let mut article = json!({"body": "é\"\n😀.".repeat(repeats), "digest": vec![0; 8]});
-        SHORT_FIELDS.iter().for_each(|field| article[field] = json!("café"));
+        for field in SHORT_FIELDS {
+            article[field] = json!("café");
+        }
         article
     };
     let respelt = |article: &Value| article.to_string().replace("café", r"caf\u00e9");

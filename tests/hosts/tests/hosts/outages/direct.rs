@@ -17,7 +17,7 @@ pub(super) enum Fault {
     KillNodes(usize),
     Stop(usize),
     Freeze(usize),
-    /// Their folders list no other member.
+    /// Their folders list no other member. Their hosts refuse such a list, so this causes no outage.
     Isolate(usize),
     /// Their folders have the addresses of n2 and n3 swapped.
     SwapAddresses(usize),
@@ -39,7 +39,7 @@ impl Faults for Hosts<'_> {
     type Fault = Fault;
     const ALL: &'static [Fault] =
         &[KillNodes(2), Stop(1), Stop(2), Freeze(1), Freeze(2), Isolate(1), Isolate(2), SwapAddresses(2)];
-    const MIN_OUTAGES: usize = 3;
+    const MIN_OUTAGES: usize = 2;
 
     fn lasts(fault: Fault) -> bool {
         !matches!(fault, KillNodes(_))

@@ -214,7 +214,7 @@ pub(crate) fn declared_type<T: DeserializeOwned>() -> DeclaredType {
 /// The names in a struct or an enum.
 #[derive(Debug, Default)]
 pub struct DeclaredType {
-    /// Its [`declared_names`].
+    /// The names of the fields or variants, as [`declared_names`] returns them.
     pub(crate) names: &'static [&'static str],
     /// The name of a struct. With `#[serde(tag = "…")]`, the struct writes this name in a field that it does not declare.
     pub(crate) struct_name: Option<&'static str>,

@@ -15,7 +15,7 @@ use crate::{
     check::{self, EventOption},
     errors::Errors,
     expand::{Names, allow_lints, doc, events, parts, unlinted, unlinted_name},
-    model::{Block, Model, Part, PartKind},
+    model::{Block, Model, Part},
     parse,
     reader::Reader,
     syntax::Impl,
@@ -103,8 +103,8 @@ pub(in crate::expand) fn constructor(method: &Ident) -> String {
 /// Returns whether no event of a module has the variant of a part, or of an event in another block.
 fn have_distinct_variants(model: &Model, modules: &[(&Part, &[Event])]) -> bool {
     let of_events = model.events.iter().map(|event| event.variant.clone());
-    let of_parts = model.parts.iter().filter(|part| part.kind == PartKind::Node);
-    let mut taken: Vec<Ident> = of_events.chain(of_parts.map(|part| part.variant.clone())).collect();
+    let of_parts = model.node_parts().map(|part| part.variant.clone());
+    let mut taken: Vec<Ident> = of_events.chain(of_parts).collect();
 
     modules.iter().all(|(_, events)| {
         let is_distinct = events.iter().all(|event| !taken.contains(&event.variant()));

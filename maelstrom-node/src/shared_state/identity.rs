@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::output::Sender;
 use crate::base::{
     limits::MAX_REPLY_BYTES,
     wire::{NodeId, RawPayload},
@@ -11,6 +12,7 @@ use crate::base::{
 
 pub(crate) struct Identity {
     pub(crate) id: NodeId,
+    pub(crate) as_sender: Sender,
     pub(crate) node_ids: Vec<NodeId>,
     pub(crate) is_founder: bool,
     pub(crate) deployment: Option<Deployment>,

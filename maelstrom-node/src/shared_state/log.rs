@@ -64,6 +64,7 @@ impl fmt::Debug for RanHandler<'_> {
 
 impl Runtime {
     /// Calls the driver's observer after a handler has returned or is pending.
+    #[inline]
     pub(crate) fn handler_returned(&self, handler: RanHandler<'_>) {
         if let Some(observer) = &mut *self.log.after_handler.borrow_mut() {
             observer(handler);

@@ -3,6 +3,11 @@
 //! Every payload is written through `Serialize`, and the message's ids are added afterwards. So generated enums,
 //! handwritten enums and raw payloads all use the same code.
 
+#![expect(
+    clippy::inline_always,
+    reason = "on the path of each message, a call costs as much as a short copy"
+)]
+
 use std::{any::Any, fmt, ops::Range, time::Duration};
 
 use super::{
@@ -12,7 +17,7 @@ use super::{
 use crate::{
     base::{
         logging::one_line::OneLine,
-        wire::{NodeId, write_json, write_string},
+        wire::{NodeId, write_integer, write_string},
     },
     storage::Batch,
 };
@@ -128,6 +133,7 @@ impl fmt::Display for LogLine {
 
 impl Output {
     /// Removes all content. Keeps the buffers for messages, up to 1 MiB.
+    #[inline]
     pub fn clear(&mut self) {
         self.writes = Batch::default();
         self.bytes.clear();
@@ -171,12 +177,11 @@ impl Output {
     }
 
     /// Writes a message to each receiver. For `handled` see [`OutputLine::handled`].
-    pub(crate) fn write(&mut self, from: &NodeId, to: &[NodeId], body: &[u8], handled: Option<u64>) {
+    #[inline(always)]
+    pub(crate) fn write(&mut self, from: &Sender, to: &[NodeId], body: &[u8], handled: Option<u64>) {
         for dest in to {
             let start = self.bytes.len();
-            self.bytes.extend_from_slice(br#"{"src":"#);
-            write_string(&mut self.bytes, from);
-            self.bytes.extend_from_slice(br#","dest":"#);
+            self.bytes.extend_from_slice(&from.0);
             write_string(&mut self.bytes, dest);
             self.bytes.extend_from_slice(br#","body":"#);
             // Otherwise the last two bytes would double the buffer of a very long message.
@@ -188,6 +193,18 @@ impl Output {
     }
 }
 
+/// The text with which each message of one sender begins: the envelope up to the value of `dest`.
+pub(crate) struct Sender(Vec<u8>);
+
+impl Sender {
+    pub(crate) fn new(id: &NodeId) -> Self {
+        let mut text = br#"{"src":"#.to_vec();
+        write_string(&mut text, id);
+        text.extend_from_slice(br#","dest":"#);
+        Self(text)
+    }
+}
+
 /// The ids of a message.
 #[derive(Clone, Copy)]
 pub(crate) struct Ids {
@@ -196,6 +213,7 @@ pub(crate) struct Ids {
 }
 
 /// Makes the text of a payload a body on one line: adds the prefix of a part to the type, and the ids after the fields.
+#[inline(always)]
 pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde_json::Result<()> {
     const TYPE: &[u8] = br#"{"type":""#;
     if !text.starts_with(b"{") {
@@ -209,10 +227,10 @@ pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde
     }
     text.pop();
     if let Some(id) = ids.msg_id {
-        write_id(text, br#""msg_id":"#, id)?;
+        write_id(text, br#""msg_id":"#, id);
     }
     if let Some(id) = ids.in_reply_to {
-        write_id(text, br#""in_reply_to":"#, id)?;
+        write_id(text, br#""in_reply_to":"#, id);
     }
     text.push(b'}');
     // Only a raw value can contain newlines, as white space between its tokens.
@@ -226,10 +244,10 @@ pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde
 
 /// Adds an id to an open object.
 #[inline]
-fn write_id<const N: usize>(text: &mut Vec<u8>, key: &[u8; N], id: u64) -> serde_json::Result<()> {
+fn write_id<const N: usize>(text: &mut Vec<u8>, key: &[u8; N], id: u64) {
     if text.len() > 1 {
         text.push(b',');
     }
     text.extend_from_slice(key);
-    write_json(text, &id)
+    write_integer(text, id);
 }

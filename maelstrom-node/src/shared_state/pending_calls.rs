@@ -4,21 +4,23 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::{BTreeMap, BTreeSet},
-    future::poll_fn,
+    collections::{BTreeMap, BTreeSet, btree_map::Entry},
     pin::Pin,
     rc::Rc,
+    task::{Context, Poll, Waker},
     time::Duration,
 };
 
-use futures_channel::oneshot;
 use rand::{Rng as _, SeedableRng, rngs::ChaCha8Rng};
 
 use super::{Backoff, Runtime, dropped::Dropped};
 use crate::base::{
     error::{Error, Result},
-    wire::{NodeId, RawMessage},
+    wire::{NodeId, OwnedMessage, RawMessage},
 };
+
+/// The reply to a call, or its error.
+pub(crate) type CallOutcome = Result<OwnedMessage>;
 
 /// Pending calls by the `msg_id` of their requests, and the defaults of new calls.
 #[derive(Default)]
@@ -40,8 +42,25 @@ struct PendingCall {
     to: NodeId,
     /// The first end of the timeouts within which the reply is awaited. It is noted only for a call to the node itself.
     deadline: Option<Duration>,
-    /// Takes the line of the reply, or an error.
-    reply: oneshot::Sender<Result<Box<str>>>,
+    slot: Rc<Cell<ReplySlot>>,
+}
+
+/// The state that a pending call shares with its [`ReplyReceiver`]. A oneshot channel would need atomic operations for each call.
+#[derive(Default)]
+enum ReplySlot {
+    #[default]
+    Empty,
+    Awaited(Waker),
+    Filled(CallOutcome),
+}
+
+impl PendingCall {
+    /// Passes the outcome to the receiver, and wakes its task.
+    fn finish(self, outcome: CallOutcome) {
+        if let ReplySlot::Awaited(waker) = self.slot.replace(ReplySlot::Filled(outcome)) {
+            waker.wake();
+        }
+    }
 }
 
 /// Restores the deadline of the outer timeouts when it is dropped, also after a panic.
@@ -72,18 +91,22 @@ impl PendingCalls {
     /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored. So is the reply of
     /// another node than the one that was called, for which the reason is returned.
     pub(crate) fn complete(&self, in_reply_to: u64, message: &RawMessage<'_>, line: &str) -> Option<Dropped> {
-        if let Some(call) = self.calls.borrow().get(&in_reply_to).filter(|call| call.to != message.src) {
-            return Some(Dropped::ReplyOfOtherNode { called: call.to.clone(), sender: message.src.clone() });
-        }
+        let call = match self.calls.borrow_mut().entry(in_reply_to) {
+            Entry::Occupied(call) if call.get().to == message.src => call.remove(),
+            Entry::Occupied(call) => {
+                return Some(Dropped::ReplyOfOtherNode {
+                    called: call.get().to.clone(),
+                    sender: message.src.clone(),
+                });
+            }
+            Entry::Vacant(_) => return None,
+        };
 
-        let call = self.calls.borrow_mut().remove(&in_reply_to)?;
-        let reply = if message.kind() == "error" {
+        call.finish(if message.kind() == "error" {
             Err(message.body.payload.parse().unwrap_or_else(unreadable_error))
         } else {
-            Ok(line.into())
-        };
-        // The receiver may have been dropped.
-        let _ = call.reply.send(reply);
+            Ok(OwnedMessage::new(line, message))
+        });
         None
     }
 
@@ -91,9 +114,7 @@ impl PendingCalls {
     /// they failed at once, a retry loop would never end.
     pub(crate) fn close(&self) {
         self.closed.set(true);
-        for (_, call) in self.calls.take() {
-            let _ = call.reply.send(Err(input_ended()));
-        }
+        self.clear();
     }
 
     pub(crate) fn contains(&self, msg_id: u64) -> bool {
@@ -134,9 +155,11 @@ impl PendingCalls {
         self.calls.borrow().len()
     }
 
+    /// Fails all pending calls.
     pub(crate) fn clear(&self) {
-        // Not dropped while borrowed: that may wake a task that makes a call.
-        drop(self.calls.take());
+        for call in self.calls.take().into_values() {
+            call.finish(Err(input_ended()));
+        }
     }
 }
 
@@ -156,40 +179,55 @@ fn input_ended() -> Error {
     Error::timeout("no reply can arrive: the input has ended")
 }
 
-/// Receives the reply of one call. Dropping it cancels the call.
+/// The future of the reply to one call. Dropping it cancels the call.
 pub(crate) struct ReplyReceiver {
     runtime: Rc<Runtime>,
     msg_id: u64,
     is_own_call: bool,
-    reply: oneshot::Receiver<Result<Box<str>>>,
+    slot: Rc<Cell<ReplySlot>>,
 }
 
 impl ReplyReceiver {
     /// Registers a call, whose request is then to be sent to this node with this id.
     pub(crate) fn new(runtime: &Rc<Runtime>, to: &NodeId, msg_id: u64) -> Self {
-        let (sender, reply) = oneshot::channel();
-        let call = PendingCall { to: to.clone(), deadline: None, reply: sender };
+        let slot = Rc::default();
+        let call = PendingCall { to: to.clone(), deadline: None, slot: Rc::clone(&slot) };
 
         runtime.calls.calls.borrow_mut().insert(msg_id, call);
-        Self { runtime: Rc::clone(runtime), msg_id, is_own_call: runtime.id() == Some(to), reply }
+        Self { runtime: Rc::clone(runtime), msg_id, is_own_call: runtime.id() == Some(to), slot }
     }
+}
 
-    /// Waits for the reply, and returns its line.
-    pub(crate) async fn receive(mut self) -> Result<Box<str>> {
-        let receiver = &mut self;
-        let reply = poll_fn(move |cx| {
-            if receiver.is_own_call {
-                receiver.runtime.calls.note_deadline(receiver.msg_id);
+impl Future for ReplyReceiver {
+    type Output = CallOutcome;
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<CallOutcome> {
+        if self.is_own_call {
+            self.runtime.calls.note_deadline(self.msg_id);
+        }
+
+        match self.slot.take() {
+            ReplySlot::Filled(outcome) => Poll::Ready(outcome),
+            ReplySlot::Empty | ReplySlot::Awaited(_) => {
+                self.slot.set(ReplySlot::Awaited(cx.waker().clone()));
+                Poll::Pending
             }
-            Pin::new(&mut receiver.reply).poll(cx)
-        });
-
-        reply.await.unwrap_or_else(|_| Err(input_ended()))
+        }
     }
 }
 
 impl Drop for ReplyReceiver {
     fn drop(&mut self) {
-        self.runtime.calls.calls.borrow_mut().remove(&self.msg_id);
+        // Once the call has left the table, a model check may give its id to another call.
+        let is_pending = Rc::strong_count(&self.slot) > 1;
+
+        if is_pending {
+            self.runtime.calls.calls.borrow_mut().remove(&self.msg_id);
+        }
+
+        // Cancelling a call polls its task once more. Saved traces depend on that poll, since it is part of the task's fingerprint.
+        if let ReplySlot::Awaited(waker) = self.slot.take() {
+            waker.wake();
+        }
     }
 }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::{
     Runtime,
     dropped::Dropped,
-    output::{Failure, Ids, MAX_KEPT_BYTES, Output, complete_body},
+    output::{Failure, Ids, MAX_KEPT_BYTES, Output, Sender, complete_body},
     payload_check::PayloadCheck,
 };
 use crate::base::{
@@ -53,7 +53,7 @@ impl Runtime {
     fn send_with(&self, to: &[NodeId], prefix: &str, check: Option<PayloadCheck>, payload: WritePayload<'_>) {
         let ids = Ids { msg_id: None, in_reply_to: None };
 
-        if let Err(error) = self.write(&self.identity().id, to, prefix, ids, check, payload) {
+        if let Err(error) = self.write(&self.identity().as_sender, to, prefix, ids, check, payload) {
             self.report_unsent("message", to, &error);
         }
     }
@@ -67,7 +67,8 @@ impl Runtime {
             Ok(())
         };
 
-        if let Err(error) = self.write(&self.identity().id, to, prefix, ids, self.sending.check.get(), &copy)
+        if let Err(error) =
+            self.write(&self.identity().as_sender, to, prefix, ids, self.sending.check.get(), &copy)
         {
             self.report_unsent("request", to, &error);
         }
@@ -89,14 +90,22 @@ impl Runtime {
         in_reply_to: u64,
         payload: &T,
     ) {
-        self.reply_with(from, to, in_reply_to, &|text| write_json(text, payload));
+        self.reply_as(from, to, in_reply_to, &|text| write_json(text, payload));
+    }
+
+    /// Sends a reply from any name. Before `init`, that is the `dest` of the request.
+    fn reply_as(&self, from: &NodeId, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
+        match self.identity.get().filter(|own| own.id == *from) {
+            Some(own) => self.reply_with(&own.as_sender, to, in_reply_to, payload),
+            None => self.reply_with(&Sender::new(from), to, in_reply_to, payload),
+        }
     }
 
     /// Writes a reply into the output, with the node's next `msg_id`.
     ///
     /// It can't use [`Message::into_reply`](crate::Message::into_reply), which consumes the request: the request borrows its line, and
     /// an `async` handler replies after that line is gone. `tests/engine/reply_addresses.rs` checks that both address a reply alike.
-    pub(crate) fn reply_with(&self, from: &NodeId, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
+    pub(crate) fn reply_with(&self, from: &Sender, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
         let msg_id = self.fingerprints().is_none().then(|| self.sending.next_msg_id.get());
         let ids = Ids { msg_id, in_reply_to: Some(in_reply_to) };
         let receivers = std::slice::from_ref(to);
@@ -128,7 +137,7 @@ impl Runtime {
 
     fn write(
         &self,
-        from: &NodeId,
+        from: &Sender,
         to: &[NodeId],
         prefix: &str,
         ids: Ids,
@@ -158,7 +167,7 @@ impl Runtime {
 
     /// Sends a body with this `in_reply_to` to each receiver that waits for it.
     #[inline(never)]
-    fn write_handwritten_reply(&self, from: &NodeId, to: &[NodeId], request: u64, body: &[u8]) {
+    fn write_handwritten_reply(&self, from: &Sender, to: &[NodeId], request: u64, body: &[u8]) {
         for receiver in to {
             if self.open_requests.remove(receiver, request) {
                 self.output.borrow_mut().write(

@@ -5,12 +5,11 @@
 use std::fmt;
 
 use serde::{
-    Deserializer, Serialize, Serializer,
-    de::{MapAccess, Visitor},
+    Serialize, Serializer,
     ser::{Error, SerializeMap},
 };
 
-use super::{RawJson, decode::CowStr, lossless::LosslessSerializer, to_json};
+use super::{RawJson, lossless::LosslessSerializer, split::SplitJson};
 
 /// The fields of a body that Maelstrom's protocol uses.
 pub(super) const RESERVED: [&str; 3] = ["type", "msg_id", "in_reply_to"];
@@ -133,20 +132,15 @@ pub(super) fn serialize_fields<M: SerializeMap>(
     value: &(impl Serialize + ?Sized),
     reserved: &[&str],
 ) -> Result<(), M::Error> {
-    let json = to_json(value).map_err(Error::custom)?;
-    let fields = split_fields(json.as_raw())
-        .ok_or_else(|| Error::custom("the value has no named fields: use a struct or a map"))?;
+    let json = SplitJson::of(value).map_err(Error::custom)?;
+    let fields =
+        json.fields().map_err(|_| Error::custom("the value has no named fields: use a struct or a map"))?;
 
-    for (CowStr(name), value) in fields {
+    for (name, value) in fields {
         check_unreserved(&name, reserved)?;
         map.serialize_entry(&name, &value)?;
     }
     Ok(())
-}
-
-/// Returns the fields of an object or of `null`, and `None` for other values.
-pub(super) fn split_fields(json: RawJson<'_>) -> Option<Vec<(CowStr<'_>, RawJson<'_>)>> {
-    json.deserialize_any(FieldsVisitor).ok()
 }
 
 pub(super) fn check_unreserved<E: Error>(name: &str, reserved: &[&str]) -> Result<(), E> {
@@ -168,38 +162,19 @@ pub(crate) struct WithoutIds<P> {
 
 impl<P: Serialize> Serialize for WithoutIds<P> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let json = to_json(&self.payload).map_err(Error::custom)?;
+        let json = SplitJson::of(&self.payload).map_err(Error::custom)?;
 
         // A name that can't be read could hide an id. Values other than objects are refused when they become a body.
-        let fields = json.get().starts_with('{').then(|| json.as_raw().deserialize_any(FieldsVisitor));
+        let fields = json.whole().get().starts_with('{').then(|| json.fields());
         let fields = fields.transpose().map_err(Error::custom)?;
 
-        for (CowStr(name), value) in fields.unwrap_or_default() {
+        for (name, value) in fields.unwrap_or_default() {
             let is_repeated =
                 name == "in_reply_to" && self.in_reply_to.is_some_and(|id| value.get().parse() == Ok(id));
             if !is_repeated && value.get() != "null" {
                 check_unreserved(&name, &["msg_id", "in_reply_to"])?;
             }
         }
-        json.serialize(serializer)
-    }
-}
-
-/// Collects the fields of an object in their order. `null` has none.
-struct FieldsVisitor;
-
-impl<'de> Visitor<'de> for FieldsVisitor {
-    type Value = Vec<(CowStr<'de>, RawJson<'de>)>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_unit<E>(self) -> Result<Self::Value, E> {
-        Ok(Vec::new())
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+        json.whole().serialize(serializer)
     }
 }

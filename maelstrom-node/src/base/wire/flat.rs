@@ -13,10 +13,12 @@ use serde::{
 };
 
 use super::{
-    Encode, PayloadSerializer, RawJson, RawPayload,
-    decode::{CowStr, absent_field},
-    encode::{RESERVED, check_unreserved, split_fields},
-    field_path, to_json,
+    Encode, PayloadSerializer, RawPayload,
+    decode::absent_field,
+    encode::{RESERVED, check_unreserved},
+    field_path,
+    split::{Fields, SplitJson},
+    to_text,
 };
 use crate::base::{error::Error, error_origin::Origin};
 
@@ -50,9 +52,9 @@ impl<S: Serializer> PayloadSerializer<S> {
     #[doc(hidden)]
     pub fn returned<T: Encode + ?Sized>(self, value: &T, empty_is_null: EmptyIsNull) -> Self {
         self.and(|map| {
-            let json = to_json(value).map_err(S::Error::custom)?;
+            let json = SplitJson::of(value).map_err(S::Error::custom)?;
 
-            for (CowStr(name), value) in fields_of(json.as_raw(), SPARE_OF_REPLY, empty_is_null) {
+            for (name, value) in fields_of(&json, SPARE_OF_REPLY, empty_is_null) {
                 if RESERVED.contains(&&*name) {
                     return Err(reserved_in_reply(&name));
                 }
@@ -69,9 +71,9 @@ impl<S: Serializer> PayloadSerializer<S> {
         T: Encode + DeserializeOwned,
     {
         self.and(|map| {
-            let json = to_json(value).map_err(S::Error::custom)?;
+            let json = SplitJson::of(value).map_err(S::Error::custom)?;
 
-            for (CowStr(name), value) in fields_of(json.as_raw(), place.spare, empty_is_null::<T>) {
+            for (name, value) in fields_of(&json, place.spare, empty_is_null::<T>) {
                 check_unreserved(&name, &RESERVED)?;
                 if place.is_taken(&name) || !written.0.insert(name.to_string()) {
                     let problem = format_args!("the flattened field `{name}` belongs to another parameter");
@@ -87,7 +89,7 @@ impl<S: Serializer> PayloadSerializer<S> {
 impl RawPayload<'_> {
     /// Reads the value that a handler returned.
     pub(crate) fn returned<T: DeserializeOwned>(&self) -> Result<T, Error> {
-        self.gather(SPARE_OF_REPLY, |_| true, |json, error| self.malformed("", json, error))
+        self.gather(SPARE_OF_REPLY, &|_| true, |json, error| self.malformed("", json, error))
     }
 
     /// Reads a parameter with `flatten`.
@@ -96,7 +98,7 @@ impl RawPayload<'_> {
         let own = declared_names::<T>();
         let is_own = |name: &str| if own.is_empty() { !place.is_taken(name) } else { own.contains(&name) };
 
-        self.gather(place.spare, is_own, |json, error| {
+        self.gather(place.spare, &is_own, |json, error| {
             self.malformed_flattened(json, error, own, serde_json::from_str::<T>("{}").err().as_ref())
         })
     }
@@ -127,7 +129,7 @@ impl RawPayload<'_> {
     fn gather<T: DeserializeOwned>(
         &self,
         spare: &str,
-        is_own: impl Fn(&str) -> bool,
+        is_own: &dyn Fn(&str) -> bool,
         malformed: impl FnOnce(&str, &serde_json::Error) -> Error,
     ) -> Result<T, Error> {
         if self.text(spare).is_some() {
@@ -135,28 +137,34 @@ impl RawPayload<'_> {
         }
 
         // Only the parser of JSON text reads integer keys, enums and raw values.
-        let mut object = Vec::new();
-        let fields = self.raw_fields().filter(|(name, _)| is_own(name));
-        serde_json::Serializer::new(&mut object).collect_map(fields)?;
+        let object = to_text(&OwnFields { payload: self, is_own })?;
 
-        let value = if object == b"{}" { read_empty() } else { serde_json::from_slice(&object) };
-        value.map_err(|error| malformed(&String::from_utf8_lossy(&object), &error))
+        let value = if object == "{}" { read_empty() } else { serde_json::from_str(&object) };
+        value.map_err(|error| malformed(&object, &error))
+    }
+}
+
+/// The fields of a payload that belong to one value. They are serialized as an object.
+struct OwnFields<'p> {
+    payload: &'p RawPayload<'p>,
+    is_own: &'p dyn Fn(&str) -> bool,
+}
+
+impl Serialize for OwnFields<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.payload.raw_fields().filter(|(name, _)| (self.is_own)(name)))
     }
 }
 
 /// Returns the fields of a value, or the spare field if they would not be read as that value.
-fn fields_of<'j>(
-    json: RawJson<'j>,
-    spare: &'static str,
-    empty_is_null: EmptyIsNull,
-) -> Vec<(CowStr<'j>, RawJson<'j>)> {
-    let is_null = json.get() == "null";
-    let fields = split_fields(json).filter(|fields| match fields[..] {
+fn fields_of<'j>(json: &'j SplitJson, spare: &'static str, empty_is_null: EmptyIsNull) -> Fields<'j> {
+    let is_null = json.whole().get() == "null";
+    let fields = json.fields().ok().filter(|fields| match fields[..] {
         [] => empty_is_null().is_none_or(|reads_null| reads_null == is_null),
-        _ => fields.iter().all(|(name, _)| name.0 != spare),
+        _ => fields.iter().all(|(name, _)| name != spare),
     });
 
-    fields.unwrap_or_else(|| vec![(CowStr(spare.into()), json)])
+    fields.unwrap_or_else(|| Fields::from_iter([(spare.into(), json.whole())]))
 }
 
 /// The field is often the tag of an enum, which its author can't rename.
@@ -195,7 +203,7 @@ fn read_empty<T: Deserialize<'static>>() -> serde_json::Result<T> {
 /// See [`EmptyIsNull`].
 pub(crate) fn empty_is_null<T: Serialize + Deserialize<'static>>() -> Option<bool> {
     let value = read_empty::<T>().ok()?;
-    Some(to_json(&value).ok()?.get() == "null")
+    Some(to_text(&value).ok()? == "null")
 }
 
 /// Returns the names of a struct's fields or of an enum's variants. Types that take any name declare none.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
 
 use super::{
-    NodeId, RawPayload, encode::serialize_fields, raw_payload::MessageVisitor, scanner::scan_message,
+    NodeId, RawPayload, encode::serialize_fields, raw_payload::MessageVisitor, scanner::scan_message, to_text,
 };
 use crate::base::{error::Error, limits::shortened};
 
@@ -207,7 +207,7 @@ impl<'m> RawMessage<'m> {
         receive: impl FnOnce(&mut RawMessage<'_>) -> R,
     ) -> R {
         let kind = self.kind().strip_prefix(prefix).unwrap_or_default();
-        let raw_kind = serde_json::to_string(kind).expect("a string can be serialized");
+        let raw_kind = to_text(kind).expect("a string can be serialized");
         let Message { src, dest, body: Body { msg_id, in_reply_to, payload } } = self;
         let payload = payload.with_kind(kind, &raw_kind);
         let body = Body { msg_id: *msg_id, in_reply_to: *in_reply_to, payload };

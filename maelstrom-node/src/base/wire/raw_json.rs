@@ -12,7 +12,12 @@ use serde::{
 };
 use serde_json::{Error, Value};
 
-use super::{decode::CowStr, readable::MAX_LEVELS, scanner::is_compact_value, text::RAW_VALUE};
+use super::{
+    decode::CowStr,
+    readable::MAX_LEVELS,
+    skip::after_value,
+    text::{RAW_VALUE, may_have_reserved_key},
+};
 
 /// The borrowed text of one valid JSON value, without white space around it. It is serialized unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +36,7 @@ impl<'j> RawJson<'j> {
     /// # Errors
     /// If the text is not exactly one JSON value.
     pub fn parse(text: &'j str) -> Result<Self, Error> {
-        if !is_compact_value(text) {
+        if after_value(text.as_bytes()) != Some(&[]) {
             serde_json::from_str::<IgnoredAny>(text)?;
         }
         Ok(Self(text.trim_ascii()))
@@ -58,8 +63,7 @@ impl<'j> RawJson<'j> {
     }
 
     fn to_value_within(self, levels: usize) -> Result<Value, Error> {
-        // Only an escape could hide the name.
-        let may_have_reserved_key = self.0.contains("$serde_json::") || self.0.contains("\\u00");
+        let may_have_reserved_key = may_have_reserved_key(self.0);
         let inner = |json: Self| match levels.checked_sub(1) {
             Some(levels) => json.to_value_within(levels),
             None => Err(de::Error::custom("recursion limit exceeded")),

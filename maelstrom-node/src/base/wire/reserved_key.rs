@@ -11,7 +11,7 @@ use serde::{
 };
 use serde_json::{Error, Result, Value};
 
-use super::text::{RAW_VALUE, raw_value};
+use super::text::{RAW_VALUE, may_have_reserved_key, raw_value};
 
 /// Fails if `value`, whose JSON is `json`, contains a `Value` that would be read as something else.
 ///
@@ -26,7 +26,7 @@ pub fn refuse_reserved_key<T: Serialize + ?Sized>(value: &T, json: &[u8]) -> Res
 /// Returns whether valid JSON contains an object that begins with the key, in any spelling.
 pub(super) fn has_reserved_key(json: &str) -> bool {
     // A `RawValue` refuses exactly these objects.
-    json.len() > RAW_VALUE.len() && json.starts_with(['[', '{']) && raw_value(json).is_err()
+    json.starts_with(['[', '{']) && may_have_reserved_key(json) && raw_value(json).is_err()
 }
 
 /// Returns the error for such an object.

@@ -4,6 +4,7 @@
 
 use std::{cell::Ref, collections::BTreeSet, rc::Rc, task::Waker, time::Duration};
 
+use futures_util::TryFutureExt;
 use rand::RngExt;
 use serde::Serialize;
 
@@ -11,7 +12,7 @@ use crate::{
     base::{
         error::{Error, ErrorCode, Result},
         limits::MAX_REPLY_BYTES,
-        wire::{Body, NodeId, OwnedJson, RawJson, RawMessage, RawPayload},
+        wire::{Body, NodeId, OwnedJson, OwnedMessage, RawJson, RawMessage, RawPayload},
     },
     delivery::{
         idempotency::{KEYED, KeyedRequest},
@@ -134,7 +135,7 @@ pub fn call<P: Serialize>(
     payload: &P,
     timeout: Duration,
 ) -> impl Future<Output = Result<Box<str>>> + use<P> {
-    Request::new(ctx.runtime(), payload).once(to.clone(), timeout)
+    Request::new(ctx.runtime(), payload).once(to.clone(), timeout).map_ok(OwnedMessage::into_line)
 }
 
 /// Answers a request whose handler has returned.

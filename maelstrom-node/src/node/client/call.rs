@@ -25,8 +25,8 @@ use crate::{
         error::{Error, Result},
         wire::NodeId,
     },
-    node::context::{Caller, ReplyLine},
-    shared_state::{Backoff, Runtime, tasks::BoxFuture},
+    node::context::Caller,
+    shared_state::{Backoff, Runtime, pending_calls::CallOutcome, tasks::BoxFuture},
 };
 
 /// A request that is sent when it is awaited, and returns its reply as a `T`, or an [`Error`].
@@ -81,7 +81,7 @@ pub struct Call<T: ?Sized, S = reply::Flat, E = Error> {
     /// `None` when it has been sent.
     pub(super) request: Option<Request>,
     unsent: Unsent,
-    reply: Option<BoxFuture<ReplyLine>>,
+    reply: Option<BoxFuture<CallOutcome>>,
     expected: Expected<S>,
     value: PhantomData<fn() -> T>,
     error: PhantomData<fn() -> E>,
@@ -165,8 +165,8 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         }
     }
 
-    /// Returns the receiver, the expected reply, and the future of its line.
-    pub(super) fn into_reply(mut self) -> (NodeId, Expected<S>, BoxFuture<ReplyLine>) {
+    /// Returns the receiver, the expected shape, and the future of the reply.
+    pub(super) fn into_reply(mut self) -> (NodeId, Expected<S>, BoxFuture<CallOutcome>) {
         self.begin();
         (self.to, self.expected, self.reply.expect("the call has begun"))
     }
@@ -187,8 +187,8 @@ impl<T, S: reply::Shape<T> + Unpin, E: From<Error>> Future for Call<T, S, E> {
         call.begin();
 
         let reply = call.reply.as_mut().expect("the request has been sent");
-        let line = ready!(reply.as_mut().poll(cx));
-        Poll::Ready(call.expected.result(&call.runtime, &call.to, line))
+        let outcome = ready!(reply.as_mut().poll(cx));
+        Poll::Ready(call.expected.result(&call.runtime, &call.to, outcome))
     }
 }
 

@@ -24,7 +24,7 @@ use crate::{
         error::{Error, Result},
         wire::NodeId,
     },
-    shared_state::{Backoff, Runtime, tasks::BoxFuture},
+    shared_state::{Backoff, Runtime, pending_calls::CallOutcome, tasks::BoxFuture},
 };
 
 /// A request to several nodes, made by the client of [`Context::peers`](crate::Context::peers). It is sent to
@@ -83,7 +83,7 @@ pub struct Replies<T, S = reply::Flat, E = Error> {
 /// The end of the call to one node.
 struct Completed {
     node: NodeId,
-    line: Result<Box<str>>,
+    outcome: CallOutcome,
 }
 
 impl<T: ?Sized, S, E> Calls<T, S, E> {
@@ -225,8 +225,8 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
 
     fn start<F>(self) -> Replies<T, S, F> {
         let call = |node: NodeId| {
-            let line = self.request.clone().send(node.clone());
-            line.map(|line| Completed { node, line }).boxed_local()
+            let reply = self.request.clone().send(node.clone());
+            reply.map(|outcome| Completed { node, outcome }).boxed_local()
         };
         let pending = self.to.into_iter().map(call).collect();
 
@@ -253,11 +253,11 @@ impl<T, S: Shape<T> + Unpin, E: From<Error>> Stream for Replies<T, S, E> {
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         self.unsent.disarm();
 
-        let Some(Completed { node, line }) = ready!(self.pending.poll_next_unpin(cx)) else {
+        let Some(Completed { node, outcome }) = ready!(self.pending.poll_next_unpin(cx)) else {
             return Poll::Ready(None);
         };
 
-        let result = self.expected.result(&self.runtime, &node, line);
+        let result = self.expected.result(&self.runtime, &node, outcome);
         Poll::Ready(Some((node, result)))
     }
 }

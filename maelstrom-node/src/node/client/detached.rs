@@ -5,8 +5,8 @@ use std::rc::Rc;
 use futures_util::FutureExt;
 
 use crate::{
-    base::{error::Result, wire::NodeId},
-    shared_state::{Runtime, tasks::BoxFuture},
+    base::wire::NodeId,
+    shared_state::{Runtime, pending_calls::CallOutcome, tasks::BoxFuture},
     task,
 };
 
@@ -57,7 +57,7 @@ pub trait Detach {
 }
 
 /// Sends the first attempt of a call, and leaves the rest to a task.
-pub(super) fn start(runtime: &Rc<Runtime>, to: NodeId, reply: BoxFuture<Result<Box<str>>>) {
+pub(super) fn start(runtime: &Rc<Runtime>, to: NodeId, reply: BoxFuture<CallOutcome>) {
     let log = Rc::clone(runtime);
     let mut call = Box::pin(reply.map(move |result| {
         if let Err(error) = result {

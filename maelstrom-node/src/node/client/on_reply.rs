@@ -28,8 +28,8 @@ impl<T: 'static, S: Shape<T> + 'static, E: From<Error> + 'static> Call<T, S, E> 
         let ctx = self.caller.context::<YourNode>(self.to.clone());
         let (from, expected, reply) = self.into_reply();
 
-        let callback: Callback<YourNode> = Box::new(move |node, ctx, line| {
-            callback(node, ctx, expected.result(ctx.runtime(), &from, line)).into_result()
+        let callback: Callback<YourNode> = Box::new(move |node, ctx, outcome| {
+            callback(node, ctx, expected.result(ctx.runtime(), &from, outcome)).into_result()
         });
         YourNode::State::start(&ctx, reply, callback);
     }
@@ -80,9 +80,9 @@ impl<T: 'static, S: Shape<T> + 'static, E: From<Error> + 'static> Calls<T, S, E>
             let reply = Box::pin(self.request.clone().send(from.clone()));
 
             let shared = Rc::clone(&shared);
-            let callback: Callback<YourNode> = Box::new(move |node, ctx, line| {
+            let callback: Callback<YourNode> = Box::new(move |node, ctx, outcome| {
                 let (callback, expected) = &*shared;
-                callback.borrow_mut()(node, ctx, expected.result(ctx.runtime(), &from, line)).into_result()
+                callback.borrow_mut()(node, ctx, expected.result(ctx.runtime(), &from, outcome)).into_result()
             });
             YourNode::State::start(&ctx, reply, callback);
         }

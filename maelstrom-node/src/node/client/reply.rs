@@ -6,9 +6,9 @@ use super::call_error::convert_reply;
 use crate::{
     base::{
         error::{Error, Result},
-        wire::{Decode, NodeId, RawMessage, RawPayload},
+        wire::{Decode, NodeId, RawPayload},
     },
-    shared_state::Runtime,
+    shared_state::{Runtime, pending_calls::CallOutcome},
 };
 
 /// Reads a `T` from a reply of this shape.
@@ -65,36 +65,34 @@ impl<S> Expected<S> {
         &self,
         runtime: &Runtime,
         from: &NodeId,
-        line: Result<Box<str>>,
+        outcome: CallOutcome,
     ) -> Result<T, E>
     where
         S: Shape<T>,
     {
-        match line {
-            Ok(line) => self.read(&line).inspect_err(|error| runtime.warn(error.text())).map_err(E::from),
+        match outcome {
+            Ok(reply) => self
+                .read(from, &reply.payload())
+                .inspect_err(|error| runtime.warn(error.text()))
+                .map_err(E::from),
             Err(error) => Err(convert_reply(error, runtime, from)),
         }
     }
 
-    fn read<T>(&self, line: &str) -> Result<T>
+    fn read<T>(&self, from: &NodeId, reply: &RawPayload<'_>) -> Result<T>
     where
         S: Shape<T>,
     {
-        let mut message = RawMessage::empty();
-        message.read(line)?;
-
         let value = match self {
-            Self::Payload(kind, _) | Self::Returned(kind, _) if message.kind() != *kind => {
-                Err(Error::crash(format_args!("expected `{kind}`, found `{}`", message.kind())))
+            Self::Payload(kind, _) | Self::Returned(kind, _) if reply.kind() != *kind => {
+                Err(Error::crash(format_args!("expected `{kind}`, found `{}`", reply.kind())))
             }
-            Self::Any(shape) | Self::Payload(_, shape) => shape.read(&message.body.payload),
-            Self::Returned(_, shape) => shape.read_returned(&message.body.payload),
+            Self::Any(shape) | Self::Payload(_, shape) => shape.read(reply),
+            Self::Returned(_, shape) => shape.read_returned(reply),
         };
 
         // Not a definite error: the request was served.
-        value.map_err(|error| {
-            Error::crash(format_args!("invalid reply from {}: {}", message.src, error.text()))
-        })
+        value.map_err(|error| Error::crash(format_args!("invalid reply from {from}: {}", error.text())))
     }
 }
 

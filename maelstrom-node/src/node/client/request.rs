@@ -23,8 +23,12 @@ use crate::{
     delivery::idempotency::{self, KEYED, KeyedRequest, REFUSALS, RETRY_TIME, Session},
     node::{context::Caller, part::Messages},
     shared_state::{
-        Backoff, Runtime, Sleep, dropped::Dropped, observed::notice::Notice, pending_calls::ReplyReceiver,
-        tasks::BoxFuture, undelivered::is_undelivered,
+        Backoff, Runtime, Sleep,
+        dropped::Dropped,
+        observed::notice::Notice,
+        pending_calls::{CallOutcome, ReplyReceiver},
+        tasks::BoxFuture,
+        undelivered::is_undelivered,
     },
 };
 
@@ -34,7 +38,7 @@ const ADAPTIVE_RETRY_TIME: Duration = Duration::from_secs(30);
 const MAX_ADAPTIVE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The attempts of a call that have had no reply.
-type OpenAttempts = FuturesUnordered<BoxFuture<Result<Box<str>>>>;
+type OpenAttempts = FuturesUnordered<BoxFuture<CallOutcome>>;
 
 /// A request that has not been sent yet.
 #[derive(Clone)]
@@ -146,8 +150,8 @@ impl Request {
         serde_json::Deserializer::from_slice(rest).into_iter().next()?.ok()
     }
 
-    /// Sends the request, and returns the line of the reply.
-    pub(super) async fn send(mut self, to: NodeId) -> Result<Box<str>> {
+    /// Sends the request, and returns the reply.
+    pub(super) async fn send(mut self, to: NodeId) -> CallOutcome {
         let numbering = self.add_key();
 
         let outcome = match self.deadline {
@@ -187,7 +191,7 @@ impl Request {
     }
 
     /// Like [`send`](Self::send), with one attempt.
-    pub(crate) async fn once(self, to: NodeId, timeout: Duration) -> Result<Box<str>> {
+    pub(crate) async fn once(self, to: NodeId, timeout: Duration) -> CallOutcome {
         Self { timeout, ..self }.attempt(&to).await
     }
 
@@ -228,7 +232,7 @@ impl Request {
         self.payload = self.runtime.with_key(key, prefix, payload);
     }
 
-    async fn attempts(&mut self, to: &NodeId, mut numbering: Option<Box<Numbering>>) -> Result<Box<str>> {
+    async fn attempts(&mut self, to: &NodeId, mut numbering: Option<Box<Numbering>>) -> CallOutcome {
         let mut retries = self.retries;
         let mut backoff = self.backoff;
         let mut may_have_happened = false;
@@ -288,8 +292,8 @@ impl Request {
         })
     }
 
-    async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
-        let reply = self.send_attempt(to)?.receive();
+    async fn attempt(&self, to: &NodeId) -> CallOutcome {
+        let reply = self.send_attempt(to)?;
         let undelivered_writes = self.runtime.transactions.undelivered_writes.borrow().clone();
         let outcome = timeout(&self.runtime, self.timeout, NoReply { request: self, to }, pin!(reply)).await;
 
@@ -307,7 +311,7 @@ impl Request {
         &'a self,
         to: &'a NodeId,
         open: &'a mut OpenAttempts,
-    ) -> LocalBoxFuture<'a, Result<Box<str>>> {
+    ) -> LocalBoxFuture<'a, CallOutcome> {
         // Boxed, so that other calls don't grow by its size.
         Box::pin(async move {
             if let Some(Some(reply)) = open.next().now_or_never() {
@@ -316,7 +320,7 @@ impl Request {
 
             // The first two are short, since a failover loses about that many.
             let limit = (1..open.len()).fold(self.timeout, |time, _| (time * 2).min(MAX_ADAPTIVE_TIMEOUT));
-            open.push(Box::pin(self.send_attempt(to)?.receive()));
+            open.push(Box::pin(self.send_attempt(to)?));
 
             timeout(&self.runtime, limit, NoReply { request: self, to }, pin!(open.select_next_some())).await
         })

@@ -385,7 +385,7 @@ impl AnyContext {
                 let payload: WritePayload<'_> = &|text| runtime.write_reply(&self.sender, text, payload);
 
                 match self.claim.take() {
-                    None => runtime.reply_with(&runtime.identity().id, &self.sender, request, payload),
+                    None => runtime.reply_with(&runtime.identity().as_sender, &self.sender, request, payload),
                     Some(claim) => self.send_keyed_reply(claim, request, payload),
                 }
                 // Afterwards, so that a panic in `payload` is still answered with an error.

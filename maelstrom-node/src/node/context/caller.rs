@@ -15,13 +15,10 @@ use super::{AnyContext, Context, Shared};
 use crate::{
     base::{error::Result, wire::NodeId},
     node::definition::Node,
-    shared_state::tasks::BoxFuture,
+    shared_state::{pending_calls::CallOutcome, tasks::BoxFuture},
 };
 
-/// The line of a reply, or the error of its call.
-pub(crate) type ReplyLine = Result<Box<str>>;
-
-pub(crate) type Callback<N> = Box<dyn FnOnce(&mut N, &Context<N>, ReplyLine) -> Result<()>>;
+pub(crate) type Callback<N> = Box<dyn FnOnce(&mut N, &Context<N>, CallOutcome) -> Result<()>>;
 
 /// The node or part whose context has made a call. The default is for calls without a context, such as those of a `HostClient`.
 #[derive(Clone, Default)]
@@ -58,12 +55,12 @@ impl Caller {
 pub trait ForCallbacks<N: Node> {
     /// Sends a request, and starts the task that passes its reply to the callback.
     #[track_caller]
-    fn start(ctx: &Context<N>, call: BoxFuture<ReplyLine>, callback: Callback<N>);
+    fn start(ctx: &Context<N>, call: BoxFuture<CallOutcome>, callback: Callback<N>);
 }
 
 #[diagnostic::do_not_recommend]
 impl<N: Node<State = N>> ForCallbacks<N> for N {
-    fn start(ctx: &Context<N>, call: BoxFuture<ReplyLine>, callback: Callback<N>) {
+    fn start(ctx: &Context<N>, call: BoxFuture<CallOutcome>, callback: Callback<N>) {
         let mut call = send_now(call);
 
         // A retry is an effect of the task that sends it, after which an `Err` of the callback would undo nothing.
@@ -72,16 +69,16 @@ impl<N: Node<State = N>> ForCallbacks<N> for N {
         }
 
         ctx.spawn(async move |node, ctx| {
-            let line = call.await;
-            node.with(|node| callback(node, &ctx, line))
+            let outcome = call.await;
+            node.with(|node| callback(node, &ctx, outcome))
         });
     }
 }
 
 /// Sends the first attempt of a call, so that it is in order with the handler's other messages, and within its transaction.
-fn send_now(mut call: BoxFuture<ReplyLine>) -> BoxFuture<ReplyLine> {
+fn send_now(mut call: BoxFuture<CallOutcome>) -> BoxFuture<CallOutcome> {
     match (&mut call).now_or_never() {
-        Some(line) => Box::pin(future::ready(line)),
+        Some(outcome) => Box::pin(future::ready(outcome)),
         None => call,
     }
 }

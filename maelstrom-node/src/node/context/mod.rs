@@ -20,7 +20,7 @@ use ulid::Ulid;
 use self::timers::Due;
 pub(crate) use self::{
     any_context::{AnyContext, Shared, WholeNode, WrapEvent},
-    caller::{Callback, Caller, ForCallbacks, ReplyLine},
+    caller::{Callback, Caller, ForCallbacks},
     spawn::ForTasks,
     timers::{Immediate, Timers},
 };

@@ -33,6 +33,7 @@ use crate::{
 const SHUTDOWN_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 impl AnyEngine {
+    #[cold]
     pub(super) fn handle_init(&mut self, message: &RawMessage<'_>) {
         let Some(identity) = self.runtime().accept_init(message) else { return };
         // Each path below sets the next phase.

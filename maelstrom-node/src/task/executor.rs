@@ -72,7 +72,13 @@ impl Executor {
 
     /// Adds the tasks that contexts have queued.
     pub(crate) fn take_spawned(&mut self, runtime: &Runtime) {
-        for task in runtime.tasks.spawned.borrow_mut().drain(..) {
+        let mut spawned = runtime.tasks.spawned.borrow_mut();
+        // Draining an empty list takes 40 instructions, twice for each reply.
+        if spawned.is_empty() {
+            return;
+        }
+
+        for task in spawned.drain(..) {
             let task = match runtime.fingerprints() {
                 Some(fingerprints) => Either::Right(fingerprints.observe(Box::pin(task))),
                 None => Either::Left(task),

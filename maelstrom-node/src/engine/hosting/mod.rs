@@ -138,7 +138,7 @@ pub(super) fn after_saving(engine: &mut AnyEngine) {
     }
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn end_step(engine: &AnyEngine) {
     // A start in slices has counted only a part of its records.
     if engine.runtime().store.has_unwritable_changed.take() && engine.state.is_some() {

@@ -92,7 +92,7 @@ impl Persistence {
 
 // A step.
 
-#[inline]
+#[inline(always)]
 pub(super) fn begin_step(engine: &mut AnyEngine) -> Step {
     let watch = Watch::begin();
     engine.move_checkpoint();
@@ -182,7 +182,7 @@ pub(super) fn send_batches(engine: &AnyEngine) {
     engine.runtime().send_batches();
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn end_step(engine: &mut AnyEngine, Step { watch, .. }: &Step) {
     if engine.persistence.has_fields || !watch.is_empty() || engine.has_refused_write() {
         engine.save_or_stop(watch);

@@ -73,10 +73,10 @@ impl LineBuffer {
         self.searched = self.start;
     }
 
-    /// Returns the next complete line, without its newline. Of a line beyond the limit it returns enough for the engine
+    /// Returns all complete lines, without the last newline. Of a line beyond the limit it returns enough for the engine
     /// to refuse it, without waiting for its end.
-    pub(super) fn next_line(&mut self) -> Option<&[u8]> {
-        let Some(length) = memchr::memchr(b'\n', &self.bytes[self.searched..]) else {
+    pub(super) fn next_lines(&mut self) -> Option<&[u8]> {
+        let Some(length) = memchr::memrchr(b'\n', &self.bytes[self.searched..]) else {
             self.searched = self.bytes.len();
             if self.searched - self.start <= MAX_LINE_BYTES {
                 return None;

@@ -83,8 +83,8 @@ impl Input for StandardInput {
 
         let has_more = !ready.input || self.lines.fill(&self.stdin)?;
         node.resume();
-        while let Some(line) = self.lines.next_line() {
-            node.receive(line)?;
+        while let Some(lines) = self.lines.next_lines() {
+            node.receive_lines(lines)?;
         }
 
         if !has_more {

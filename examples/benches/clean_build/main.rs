@@ -20,19 +20,12 @@
 mod neighbours;
 mod new_crate;
 mod node;
-mod project;
 mod search;
 mod tutorial;
 
-use std::{
-    env, fs, io,
-    path::{Path, PathBuf},
-    process::{self, Command},
-    time::Duration,
-};
+use std::{env, fs, io, time::Duration};
 
-use project::Project;
-use test_support::measure;
+use test_support::{measure, project::Project};
 
 const PARTS: [&str; 7] = ["tutorial", "demo", "new", "search", "workspace", "node", "neighbours"];
 
@@ -54,17 +47,19 @@ impl<T> Pair<T> {
 }
 
 fn main() -> io::Result<()> {
-    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package lies in its workspace");
-    node::check_crates(&Project::at(checkout))?;
+    let checkout = Project::checkout();
+    node::check_crates(&checkout)?;
     if measure::is_smoke_run() {
         return Ok(());
     }
 
-    let scratch = Scratch::new()?;
+    // The directory holds gigabytes, and is also removed after a failure.
+    let directory = tempfile::tempdir()?;
+    let scratch = directory.path();
     let commit = |option, default: &str| measure::text_option(option).unwrap_or_else(|| default.to_owned());
     let clones = Pair {
-        baseline: clone(checkout, &commit("--baseline", BASELINE), &scratch.0.join("baseline/clone"))?,
-        current: clone(checkout, &commit("--commit", "HEAD"), &scratch.0.join("current/clone"))?,
+        baseline: checkout.clone_commit(&commit("--baseline", BASELINE), &scratch.join("baseline/clone"))?,
+        current: checkout.clone_commit(&commit("--commit", "HEAD"), &scratch.join("current/clone"))?,
     };
     let rounds = measure::option("--rounds", 1).max(1);
 
@@ -76,21 +71,21 @@ fn main() -> io::Result<()> {
         with_program(&clones)?;
     }
     if is_selected("new") {
-        new_crate::measure(&clones.current, &scratch.0, rounds)?;
+        new_crate::measure(&clones.current, scratch, rounds)?;
     }
     if is_selected("search") {
         // Raft does not compile with the default baseline.
         let baseline = measure::text_option("--baseline").map(|_| &clones.baseline);
-        search::measure(&clones.current, baseline, &scratch.0)?;
+        search::measure(&clones.current, baseline, scratch)?;
     }
     if is_selected("workspace") {
         workspace(&clones)?;
     }
     if is_selected("node") {
-        node::measure(&clones.current, &scratch.0, rounds)?;
+        node::measure(&clones.current, scratch, rounds)?;
     }
     if is_selected("neighbours") {
-        neighbours::measure(&clones.current, &scratch.0, rounds)?;
+        neighbours::measure(&clones.current, scratch, rounds)?;
     }
     Ok(())
 }
@@ -162,33 +157,4 @@ fn print_row(name: &str, cpu: Duration, baseline: Duration) {
 fn is_selected(part: &str) -> bool {
     let named: Vec<String> = env::args().filter(|argument| PARTS.contains(&argument.as_str())).collect();
     named.is_empty() || named.iter().any(|name| name == part)
-}
-
-/// Clones a commit, and downloads its dependencies.
-fn clone(checkout: &Path, commit: &str, directory: &Path) -> io::Result<Project> {
-    let hash = project::run(Command::new("git").args(["rev-parse", commit]).current_dir(checkout))?;
-
-    project::run(Command::new("git").args(["clone", "--no-checkout"]).args([checkout, directory]))?;
-    project::run(Command::new("git").args(["checkout", hash.trim()]).current_dir(directory))?;
-
-    let clone = Project::at(directory);
-    clone.cargo(&["fetch", "--locked"])?;
-    Ok(clone)
-}
-
-/// A temporary directory. It holds gigabytes, so it is also removed after a failure.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new() -> io::Result<Self> {
-        let path = env::temp_dir().join(format!("maelstrom-clean-build-{}", process::id()));
-        fs::create_dir_all(&path)?;
-        Ok(Self(path))
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
 }

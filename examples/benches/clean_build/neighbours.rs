@@ -2,10 +2,9 @@
 
 use std::{io, path::Path, time::Duration};
 
-use crate::{
-    print_row,
-    project::{Project, median_cpu},
-};
+use test_support::project::{Project, median_cpu};
+
+use crate::print_row;
 
 /// Each with its name, its dependencies and its source.
 const NEIGHBOURS: [(&str, &str, &str); 3] = [

@@ -2,10 +2,9 @@
 
 use std::{io, path::Path, process::Command};
 
-use crate::{
-    print_row,
-    project::{self, Project, median_cpu},
-};
+use test_support::project::{self, Project, median_cpu};
+
+use crate::print_row;
 
 /// The baseline has cargo's default profile.
 const TURMOIL_MANIFEST: &str = r#"

@@ -3,10 +3,9 @@
 
 use std::{collections::BTreeSet, io, path::Path, time::Duration};
 
-use crate::{
-    print_row,
-    project::{Project, median_cpu},
-};
+use test_support::project::{Project, median_cpu};
+
+use crate::print_row;
 
 /// Maximum number of crates that a test with a simulated cluster may compile.
 const MAX_CRATES_OF_SIMULATION: usize = 53;

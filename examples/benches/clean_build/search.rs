@@ -3,11 +3,9 @@
 use std::{fs, io, path::Path, time::Duration};
 
 use maelstrom_workbench::__private::SEARCH_PROFILE;
+use test_support::project::{Project, median_cpu};
 
-use crate::{
-    print_row,
-    project::{Project, median_cpu},
-};
+use crate::print_row;
 
 const PROFILES: &str = include_str!("../../../maelstrom-cli/src/new/profiles.toml");
 const RAFT: &str = "examples/benches/published/designs/raft";

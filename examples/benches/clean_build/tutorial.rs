@@ -3,8 +3,7 @@
 use std::{fmt::Write as _, fs, io, process::Command, time::Duration};
 
 use serde_json::Value;
-
-use crate::{
+use test_support::{
     measure::children_cpu,
     project::{self, Project},
 };

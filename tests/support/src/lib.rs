@@ -28,6 +28,7 @@ pub mod node_output;
 pub mod nodes;
 #[cfg(feature = "workbench")]
 pub mod processes;
+pub mod project;
 #[cfg(feature = "workbench")]
 pub mod protocols;
 #[cfg(feature = "examples")]

@@ -8,6 +8,7 @@ mod bounds;
 mod busy_machine;
 mod cli;
 mod closed_pipes;
+mod compiled_once;
 mod copied_solutions;
 mod example_run;
 mod format_versions;

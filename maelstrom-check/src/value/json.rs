@@ -14,6 +14,9 @@ use crate::text;
 /// How deeply lists and objects can be nested, as in `serde_json`. This bounds the stack.
 pub(crate) const MAX_DEPTH: usize = 128;
 
+/// The number of integers at the start of a list after which [`SimpleValue`] expects only integers.
+const LEADING_INTEGERS: usize = 16;
+
 impl FromStr for Value {
     type Err = Error;
 
@@ -54,7 +57,7 @@ impl<'de> Deserialize<'de> for Value {
 /// A value without repeated keys, and without numbers other than 64-bit integers, as nearly all are. It is parsed in one
 /// pass, several times as fast.
 /// `serde_json` does not give the digits of other numbers, so that they are errors, and the text has to be parsed by
-/// [`read`].
+/// [`read`]. A list that begins with [`LEADING_INTEGERS`] integers and has anything but an `i64` after them is also an error.
 #[derive(Default)]
 pub(crate) struct SimpleValue(pub(crate) Value);
 
@@ -101,6 +104,10 @@ impl<'de> Visitor<'de> for SimpleVisitor {
                 list.reserve_exact(2);
             }
             list.push(element);
+
+            if list.len() == LEADING_INTEGERS && list.iter().all(|element| element.as_i64().is_some()) {
+                return with_remaining_integers(list, elements);
+            }
         }
         // Long reads take most of the memory of a history.
         list.shrink_to_fit();
@@ -116,6 +123,22 @@ impl<'de> Visitor<'de> for SimpleVisitor {
         }
         Ok(SimpleValue(Value::Object(fields)))
     }
+}
+
+/// Completes a list whose remaining elements are integers, such as a read of a set. Deserializing them as `i64` skips the
+/// recursive visitor, and the list of values is then allocated once.
+fn with_remaining_integers<'de, A: SeqAccess<'de>>(
+    mut list: Vec<Value>,
+    mut elements: A,
+) -> Result<SimpleValue, A::Error> {
+    let mut integers = Vec::<i64>::new();
+    while let Some(integer) = elements.next_element()? {
+        integers.push(integer);
+    }
+
+    list.reserve_exact(integers.len());
+    list.extend(integers.into_iter().map(Value::from));
+    Ok(SimpleValue(Value::List(list)))
 }
 
 /// Lists the members of an object, also those with the same key.
@@ -187,7 +210,58 @@ fn without_position(error: Error) -> Error {
 
 #[cfg(test)]
 mod tests {
+    use test_support::random::Stream;
+
     use super::*;
+
+    const INTEGERS: [&str; 7] =
+        ["0", "7", " 7 ", "-1", "4294967296", "9223372036854775807", "-9223372036854775808"];
+    const OTHER_VALUES: [&str; 13] = [
+        "9223372036854775808",
+        "-9223372036854775809",
+        "340282366920938463463374607431768211457",
+        "-0",
+        "1.0",
+        "1e3",
+        "1e999",
+        "null",
+        "true",
+        r#""7""#,
+        r#""\ud800""#,
+        "[7]",
+        r#"{"a":7}"#,
+    ];
+    const MALFORMED: [&str; 8] = ["", "07", "+7", "-", "7.", "7 7", "7]", "[7"];
+
+    #[test]
+    fn long_lists_are_parsed_as_by_the_general_parser() {
+        let mut random = Stream::new(0, "lists");
+        let (mut simple, mut general, mut refused) = (0, 0, 0);
+
+        for _ in 0..5_000 {
+            let length = LEADING_INTEGERS - 2 + random.index(24);
+            let mut elements: Vec<_> = (0..length).map(|_| INTEGERS[random.index(INTEGERS.len())]).collect();
+            for _ in 0..random.index(3) {
+                let choices: &[&str] = if random.coin() { &OTHER_VALUES } else { &MALFORMED };
+                elements[random.index(length)] = choices[random.index(choices.len())];
+            }
+            let text = format!(r#"{{"messages":[{}],"type":"read_ok"}}"#, elements.join(","));
+
+            // The texts also distinguish `1` from `1.0`, and one error from another.
+            let expected =
+                serde_json::from_str(&text).and_then(|raw| read(raw, MAX_DEPTH, Repeated::LastCounts));
+            assert_eq!(format!("{:?}", text.parse::<Value>()), format!("{expected:?}"), "{text}");
+
+            let is_simple = serde_json::from_str::<SimpleValue>(&text).is_ok();
+            assert!(is_simple || !elements.iter().all(|element| INTEGERS.contains(element)), "{text}");
+            match (is_simple, expected) {
+                (true, _) => simple += 1,
+                (false, Ok(_)) => general += 1,
+                (false, Err(_)) => refused += 1,
+            }
+        }
+        assert!(simple.min(general).min(refused) > 500, "{simple}, {general} and {refused}");
+    }
 
     #[test]
     fn simple_values_are_parsed_as_by_the_general_parser() {

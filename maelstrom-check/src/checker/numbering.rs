@@ -16,9 +16,24 @@ pub(super) struct Numbering<'h> {
 
 impl<'h> Numbering<'h> {
     /// Returns the number of a value, if it has one.
+    #[inline]
     pub(super) fn get(&self, value: &Value) -> Option<usize> {
-        let small = small(value).and_then(|small| self.small.get(small).copied().flatten());
-        if small.is_some() || self.others.is_empty() { small } else { self.others.get(value).copied() }
+        small(value).and_then(|small| self.get_small(small)).or_else(|| self.get_other(value))
+    }
+
+    /// Like [`get`](Self::get), for an element of a packed list.
+    #[inline]
+    pub(super) fn get_integer(&self, integer: u32) -> Option<usize> {
+        self.get_small(integer as usize).or_else(|| self.get_other(&integer.into()))
+    }
+
+    #[inline]
+    fn get_small(&self, small: usize) -> Option<usize> {
+        self.small.get(small).copied().flatten()
+    }
+
+    fn get_other(&self, value: &Value) -> Option<usize> {
+        self.others.get(value).copied()
     }
 
     /// Returns the number of a value, which is added if it has none.

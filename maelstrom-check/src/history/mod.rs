@@ -27,7 +27,7 @@ pub use operation::{Kind, Operation, Process};
 pub(crate) use outline::Outline;
 
 use self::{moment::Places, packed::PackedLists};
-use crate::{Value, limits::Budget};
+use crate::limits::Budget;
 
 /// A list of invocations and completions, which are paired.
 ///
@@ -205,9 +205,8 @@ impl History {
             return;
         }
 
-        if let Some(elements) = packed::packable(&last.value) {
+        if let Some(elements) = packed::take_packable(&mut last.value) {
             self.packed.get_or_insert_default().lists.push(earlier.len(), last.process, &elements);
-            last.value = Value::Null;
         }
     }
 
@@ -281,6 +280,12 @@ impl History {
             Some(value) => Cow::Owned(Operation { value, ..operation.clone() }),
             None => Cow::Borrowed(operation),
         }
+    }
+
+    /// Returns the integers that the entry at a position has read, if they are packed. Otherwise the [outline](Self::outline)
+    /// has its value.
+    pub(crate) fn packed_integers(&self, position: usize) -> Option<Vec<u32>> {
+        self.packed.as_ref()?.lists.integers(position)
     }
 
     /// Returns all entries, in order.
@@ -368,6 +373,7 @@ impl std::error::Error for OrderError {}
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Value;
 
     fn history(
         operations: impl IntoIterator<Item = (u64, Kind, &'static str)>,

@@ -8,7 +8,10 @@
 //! that variant holds a public `Vec`, which two reads can't share. Stored files are not packed, because `jq` and
 //! Maelstrom's tools read them line by line.
 
-use std::collections::{HashMap, VecDeque};
+use std::{
+    collections::{HashMap, VecDeque},
+    mem,
+};
 
 use super::Process;
 use crate::Value;
@@ -59,14 +62,19 @@ enum Integers {
     Wide(Box<[u32]>),
 }
 
-/// Returns the elements of a value that is worth packing: a long list of integers from 0 to 2³² − 1.
+/// Takes the elements of a value that is worth packing, and leaves `null`. That is a long list of integers from 0 to 2³² − 1.
 #[inline]
-pub(super) fn packable(value: &Value) -> Option<Vec<u32>> {
+pub(super) fn take_packable(value: &mut Value) -> Option<Vec<u32>> {
     let values = value.as_list().filter(|values| values.len() >= MIN_LENGTH)?;
 
     let mut elements = Vec::with_capacity(values.len());
     for value in values {
         elements.push(value.as_i64()?.try_into().ok()?);
+    }
+
+    // Small integers own no memory, so this leaks nothing. It saves a call of the destructor for each element.
+    if let Value::List(values) = mem::take(value) {
+        values.into_iter().for_each(mem::forget);
     }
     Some(elements)
 }
@@ -90,10 +98,15 @@ impl PackedLists {
 
     /// Returns the list at a position, if there is one.
     pub(super) fn get(&self, position: usize) -> Option<Value> {
+        self.integers(position).map(Value::from)
+    }
+
+    /// Returns the elements of the list at a position, if there is one.
+    pub(super) fn integers(&self, position: usize) -> Option<Vec<u32>> {
         let found = self.lists.binary_search_by_key(&position, |list| list.position).ok()?;
         let List { series, version, .. } = self.lists[found];
 
-        Some(Value::List(self.series[series].get(version)))
+        Some(self.series[series].get(version))
     }
 
     /// The size of all lists, in bytes.
@@ -140,22 +153,17 @@ impl Series {
         true
     }
 
-    fn get(&self, version: Version) -> Vec<Value> {
-        match &self.elements {
-            Integers::Narrow(elements) => self.select(elements, version),
-            Integers::Wide(elements) => self.select(elements, version),
-        }
-    }
+    fn get(&self, version: Version) -> Vec<u32> {
+        let mut elements: Vec<u32> = match &self.elements {
+            Integers::Narrow(elements) => elements.iter().copied().map(u32::from).collect(),
+            Integers::Wide(elements) => elements.to_vec(),
+        };
 
-    fn select<T: Copy + Into<u32>>(&self, elements: &[T], version: Version) -> Vec<Value> {
-        let value = |element: &T| Value::from((*element).into());
-        if version == self.last {
-            return elements.iter().map(value).collect();
+        if version != self.last {
+            let mut since = self.since.iter();
+            elements.retain(|_| since.next().is_some_and(|since| *since <= version));
         }
-
-        let selected = elements.iter().zip(&self.since).filter(|(_, since)| **since <= version);
-        let selected: Vec<T> = selected.map(|(element, _)| *element).collect();
-        selected.iter().map(value).collect()
+        elements
     }
 
     fn bytes(&self) -> usize {
@@ -170,7 +178,8 @@ impl Series {
 impl Integers {
     #[expect(clippy::cast_possible_truncation, reason = "all of them fit")]
     fn new(integers: &[u32]) -> Self {
-        if integers.iter().max().is_some_and(|max| *max > u16::MAX.into()) {
+        // Unlike `max`, a bitwise or is vectorised on every processor.
+        if integers.iter().fold(0, |bits, integer| bits | integer) > u16::MAX.into() {
             return Self::Wide(integers.into());
         }
         Self::Narrow(integers.iter().map(|integer| *integer as u16).collect())
@@ -181,15 +190,19 @@ impl Integers {
 fn insertions<T: Copy + Into<u32>>(old: &[T], new: &[u32]) -> Option<Vec<usize>> {
     let count = new.len().checked_sub(old.len())?;
     let mut places = Vec::new();
+    let mut place = 0;
 
-    for (place, element) in new.iter().enumerate() {
-        if old.get(place - places.len()).is_some_and(|kept| (*kept).into() == *element) {
-            continue;
+    loop {
+        let pairs = old[place - places.len()..].iter().zip(&new[place..]);
+        place += pairs.take_while(|(kept, element)| (**kept).into() == **element).count();
+
+        if place == new.len() {
+            return Some(places);
         }
         if places.len() == count {
             return None;
         }
         places.push(place);
+        place += 1;
     }
-    Some(places)
 }

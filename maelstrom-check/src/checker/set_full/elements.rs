@@ -1,6 +1,6 @@
 //! The elements of a set, with the reads that decide about each.
 
-use std::cmp::Reverse;
+use std::{borrow::Cow, cmp::Reverse, mem};
 
 use super::unexpected::UnexpectedReads;
 use crate::{
@@ -25,6 +25,8 @@ pub(super) struct Element<'h> {
     first_added: usize,
     /// How many adds did not fail.
     adds_not_failed: usize,
+    /// The completion of the read in which the checker has last found it, or `usize::MAX`.
+    seen_in: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,6 +107,7 @@ impl<'h> Elements<'h> {
                 last_absent: None,
                 first_added: position,
                 adds_not_failed: 0,
+                seen_in: usize::MAX,
             });
         }
         let element = &mut self.by_number[number];
@@ -130,44 +133,95 @@ impl<'h> Elements<'h> {
         let mut unexpected = UnexpectedReads::default();
         let mut not_absent: Vec<usize> = (0..self.by_number.len()).collect();
         not_absent.compact_sort_by_key(|element| Reverse(self.by_number[*element].added));
-        // For each element the last read that contains it.
-        let mut seen_in = vec![usize::MAX; self.by_number.len()];
-        for (number, read) in reads.iter().enumerate() {
-            let mut has_duplicates = false;
-            for value in history.entry(read.completed).value.as_list().unwrap_or_default() {
-                let Some(found) = self.numbering.get(value) else {
-                    unexpected.not_added.add(read.completed, value);
-                    continue;
-                };
-                if seen_in[found] == number {
-                    has_duplicates = true;
-                    continue;
-                }
-                seen_in[found] = number;
-                let element = &mut self.by_number[found];
-                if read.completed > element.added {
-                    element.last_present = element.last_present.or(Some(read.invoked));
-                    element.known =
-                        Some(element.known.map_or(read.completed, |known| known.min(read.completed)));
-                }
-                if element.first_added > read.completed {
-                    unexpected.not_added.add(read.completed, value);
-                } else if element.adds_not_failed == 0 {
-                    unexpected.add_failed.add(read.completed, value);
-                }
-            }
-            if has_duplicates {
-                unexpected.duplicates.push(read.completed);
-            }
+
+        for &read in reads {
+            let present = if let Some(integers) = history.packed_integers(read.completed) {
+                self.mark_present(read, &integers, &mut unexpected)
+            } else {
+                let value = &history.outline().operations()[read.completed].value;
+                self.mark_present(read, value.as_list().unwrap_or_default(), &mut unexpected)
+            };
+
+            // Absent elements are usually recent ones, which come first. So the search ends early.
             let later = not_absent.partition_point(|element| self.by_number[*element].added > read.completed);
-            for element in not_absent.split_off(later) {
-                if seen_in[element] == number {
-                    not_absent.push(element);
-                } else {
-                    self.by_number[element].last_absent = Some(read.invoked);
-                }
+            let count = not_absent.len() - later - present;
+            let is_absent = |element: &mut usize| self.by_number[*element].seen_in != read.completed;
+
+            for absent in Vec::from_iter(not_absent.extract_if(later.., is_absent).take(count)) {
+                self.by_number[absent].last_absent = Some(read.invoked);
             }
         }
         unexpected
+    }
+
+    /// Marks the elements that a read has returned. Returns how many of them were added before it completed, and have no
+    /// absent read so far.
+    fn mark_present(
+        &mut self,
+        read: Read,
+        returned: &[impl ReadElement],
+        unexpected: &mut UnexpectedReads,
+    ) -> usize {
+        let Read { invoked, completed } = read;
+        let elements = self.by_number.as_mut_slice();
+        let (mut present, mut has_duplicates) = (0, false);
+
+        for value in returned {
+            let Some(found) = value.number(&self.numbering) else {
+                unexpected.not_added.add(completed, &value.to_value());
+                continue;
+            };
+            let element = &mut elements[found];
+            if mem::replace(&mut element.seen_in, completed) == completed {
+                has_duplicates = true;
+                continue;
+            }
+
+            if completed > element.added {
+                element.last_present.get_or_insert(invoked);
+                if element.known.is_none_or(|known| completed < known) {
+                    element.known = Some(completed);
+                }
+                present += usize::from(element.last_absent.is_none());
+            } else if element.first_added > completed {
+                unexpected.not_added.add(completed, &value.to_value());
+                continue;
+            }
+            if element.adds_not_failed == 0 {
+                unexpected.add_failed.add(completed, &value.to_value());
+            }
+        }
+
+        if has_duplicates {
+            unexpected.duplicates.push(completed);
+        }
+        present
+    }
+}
+
+/// An element of a read as the history stores it: a value, or an integer of a packed list.
+trait ReadElement {
+    fn number(&self, numbering: &Numbering<'_>) -> Option<usize>;
+
+    fn to_value(&self) -> Cow<'_, Value>;
+}
+
+impl ReadElement for Value {
+    fn number(&self, numbering: &Numbering<'_>) -> Option<usize> {
+        numbering.get(self)
+    }
+
+    fn to_value(&self) -> Cow<'_, Value> {
+        Cow::Borrowed(self)
+    }
+}
+
+impl ReadElement for u32 {
+    fn number(&self, numbering: &Numbering<'_>) -> Option<usize> {
+        numbering.get_integer(*self)
+    }
+
+    fn to_value(&self) -> Cow<'_, Value> {
+        Cow::Owned((*self).into())
     }
 }

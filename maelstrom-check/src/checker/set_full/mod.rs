@@ -4,6 +4,8 @@
 
 mod compat;
 mod elements;
+#[cfg(all(test, feature = "edn"))]
+mod tests;
 mod unexpected;
 
 use std::{cmp::Reverse, collections::BTreeMap};

@@ -102,7 +102,7 @@ impl Completion {
 impl ReplyReader<'_> {
     /// Returns the completion of an operation of a single request.
     pub(crate) fn complete(self, op: &Op, reply: Value) -> Completion {
-        match self.read(op, reply, |body| self.workload.response(op, body)) {
+        match self.read(op, reply, |body| self.workload.take_response(op, body)) {
             Ok(value) => Completion::Ok(value),
             Err(completion) => completion,
         }
@@ -112,14 +112,14 @@ impl ReplyReader<'_> {
     pub(crate) fn read<T>(
         self,
         op: &Op,
-        reply: Value,
-        parse: impl FnOnce(&Value) -> Result<T, String>,
+        mut reply: Value,
+        parse: impl FnOnce(&mut Value) -> Result<T, String>,
     ) -> Result<T, Completion> {
         if let Some(error) = ErrorReply::of(&reply) {
             return Err(self.error(op, error));
         }
 
-        parse(&reply).map_err(|reason| {
+        parse(&mut reply).map_err(|reason| {
             let error = Value::List(vec![MALFORMED_REPLY.into(), reason.into(), reply]);
             Completion::Info { error: Some(error) }
         })
@@ -156,6 +156,52 @@ impl ReplyReader<'_> {
             Completion::Fail { error }
         } else {
             Completion::Info { error: Some(error) }
+        }
+    }
+}
+
+#[cfg(all(test, feature = "txn"))]
+mod tests {
+    use test_support::random::Stream;
+
+    use super::*;
+    use crate::harness::workload::{Broadcast, GSet, TxnListAppend};
+
+    #[test]
+    fn moving_a_result_out_of_a_reply_gives_the_same_completion_as_copying_it() {
+        let integers = Value::from_iter(0..40).to_string();
+        let txn = format!(r#"[["r",1,{integers}],["append",1,40]]"#);
+        let values = [&integers, &txn, "[]", "null", "7", "{}", r#"[7,7,-1,1.0,"7",18446744073709551616]"#];
+        let further_fields = ["", "", "", r#","msg_id":3"#, r#","msg_id":"3""#, r#","other":1"#];
+        let kinds: [(&dyn Workload, _, _, _); 5] = [
+            (&Broadcast, "read", "read_ok", "messages"),
+            (&Broadcast, "broadcast", "broadcast_ok", "in_reply_to"),
+            (&GSet, "read", "read_ok", "value"),
+            (&GSet, "add", "add_ok", "in_reply_to"),
+            (&TxnListAppend::default(), "txn", "txn_ok", "txn"),
+        ];
+
+        let mut random = Stream::new(0, "replies");
+        for (workload, f, kind, field) in kinds {
+            let (reader, op) = (ReplyReader { workload, compat: false }, Op::new(f, 7));
+            let mut successes = 0;
+
+            for _ in 0..400 {
+                let mut pick = |choices: &[&str]| choices[random.index(choices.len())].to_owned();
+                let (kind, field) = (pick(&[kind, kind, "error", "other_ok"]), pick(&[field, field, "list"]));
+                let text =
+                    format!(r#"{{"type":"{kind}","{field}":{}{}}}"#, pick(&values), pick(&further_fields));
+                let reply: Value = text.parse().unwrap();
+
+                let copied = reader.read(&op, reply.clone(), |body| workload.response(&op, body));
+                successes += usize::from(copied.is_ok());
+                assert_eq!(
+                    reader.complete(&op, reply),
+                    copied.map_or_else(|end| end, Completion::Ok),
+                    "{text}"
+                );
+            }
+            assert!((10..200).contains(&successes), "{f} of {workload:?}: {successes}");
         }
     }
 }

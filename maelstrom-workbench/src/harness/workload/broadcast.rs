@@ -4,7 +4,7 @@ use maelstrom_check::checker::{CheckResult, Options, check_set_full};
 
 use super::{
     Domain, Generator, Op, RequestBody, Workload, fields,
-    g_set::list,
+    g_set::{list, take_list},
     generator::{add_or_read, count_up},
 };
 use crate::{Value, base::history::History, harness::network::topology::Topology};
@@ -43,9 +43,13 @@ impl Workload for Broadcast {
 
     fn response(&self, op: &Op, reply: &Value) -> Result<Value, String> {
         match &*op.f {
-            "read" => list(reply, "messages"),
+            "read" => list(reply, "messages").cloned(),
             _ => fields(reply, "broadcast_ok", []).map(|[]| op.value.clone()),
         }
+    }
+
+    fn take_response(&self, op: &Op, reply: &mut Value) -> Result<Value, String> {
+        if op.f == "read" { take_list(reply, "messages") } else { self.response(op, reply) }
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {

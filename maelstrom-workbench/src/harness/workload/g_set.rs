@@ -5,6 +5,7 @@ use maelstrom_check::checker::{CheckResult, Options, check_set_full};
 use super::{
     Domain, Generator, Op, RequestBody, Workload, fields, fields_without_maps,
     generator::{add_or_read, count_up},
+    take_field,
 };
 use crate::{Value, base::history::History};
 
@@ -42,9 +43,13 @@ impl Workload for GSet {
 
     fn response(&self, op: &Op, reply: &Value) -> Result<Value, String> {
         match &*op.f {
-            "read" => list(reply, "value"),
+            "read" => list(reply, "value").cloned(),
             _ => fields(reply, "add_ok", []).map(|[]| op.value.clone()),
         }
+    }
+
+    fn take_response(&self, op: &Op, reply: &mut Value) -> Result<Value, String> {
+        if op.f == "read" { take_list(reply, "value") } else { self.response(op, reply) }
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {
@@ -61,11 +66,17 @@ impl Workload for GSet {
 }
 
 /// Returns the list `name` of a `read_ok`. Like Maelstrom, accepts null for an empty list.
-pub(super) fn list(reply: &Value, name: &str) -> Result<Value, String> {
+pub(super) fn list<'r>(reply: &'r Value, name: &str) -> Result<&'r Value, String> {
     let [list] = fields_without_maps(reply, "read_ok", [name])?;
     if list.as_list().is_some() || list.is_null() {
-        Ok(list.clone())
+        Ok(list)
     } else {
         Err(format!("its `{name}` is not a list"))
     }
+}
+
+/// Like [`list`], but moves the list out of the reply.
+pub(super) fn take_list(reply: &mut Value, name: &str) -> Result<Value, String> {
+    list(reply, name)?;
+    Ok(take_field(reply, name))
 }

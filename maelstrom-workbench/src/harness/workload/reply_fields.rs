@@ -38,6 +38,12 @@ pub(super) fn fields_without_maps<'r, const N: usize>(
     read(reply, kind, names, Content::NoMaps)
 }
 
+/// Moves a field out of a reply's body. Returns null if there is no such field.
+pub(super) fn take_field(reply: &mut Value, name: &str) -> Value {
+    let Value::Object(body) = reply else { return Value::Null };
+    body.remove(name).unwrap_or_default()
+}
+
 fn read<'r, const N: usize>(
     reply: &'r Value,
     kind: &str,

@@ -69,7 +69,12 @@ impl Workload for TxnListAppend {
     }
 
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
-        response(reply, "append", |value| value.as_list().is_some() || value.is_null())
+        list_operations(reply).cloned()
+    }
+
+    fn take_response(&self, _op: &Op, reply: &mut Value) -> Result<Value, String> {
+        list_operations(reply)?;
+        Ok(super::take_field(reply, "txn"))
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {
@@ -104,7 +109,7 @@ impl Workload for TxnRwRegister {
     }
 
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
-        response(reply, "w", |_| true)
+        operations(reply, "w", |_| true).cloned()
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {
@@ -127,8 +132,17 @@ fn operation_of(request: &Value) -> Option<Op> {
     }
 }
 
+/// Returns the operations of a reply, each of which must be a read of a list or an append.
+fn list_operations(reply: &Value) -> Result<&Value, String> {
+    operations(reply, "append", |value| value.as_list().is_some() || value.is_null())
+}
+
 /// Returns the operations of a reply, each of which must be a read or a write.
-fn response(reply: &Value, write: &str, is_valid_read: impl Fn(&Value) -> bool) -> Result<Value, String> {
+fn operations<'r>(
+    reply: &'r Value,
+    write: &str,
+    is_valid_read: impl Fn(&Value) -> bool,
+) -> Result<&'r Value, String> {
     let [txn] = fields_without_maps(reply, "txn_ok", ["txn"])?;
     let is_valid = |operation: &&Value| match operation.as_list() {
         Some([f, _, value]) if *f == "r".into() => is_valid_read(value),
@@ -138,7 +152,7 @@ fn response(reply: &Value, write: &str, is_valid_read: impl Fn(&Value) -> bool) 
     let operations = txn.as_list().ok_or("its `txn` is not a list")?;
     match operations.iter().find(|operation| !is_valid(operation)) {
         Some(invalid) => Err(format!("its `txn` has {invalid}, which is neither a read nor a write")),
-        None => Ok(txn.clone()),
+        None => Ok(txn),
     }
 }
 

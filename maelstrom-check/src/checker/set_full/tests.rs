@@ -12,7 +12,9 @@ const CLIENTS: usize = 3;
 /// Returns a history of concurrent adds and reads. In some histories, reads lack an element, repeat one, or have one that was not added.
 fn random_history(random: &mut Stream) -> History {
     let odd_elements = ["-1", "1.0", "70000", "4294967295", "4294967296", "18446744073709551616", "\"1\""];
-    let odd = |random: &mut Stream| odd_elements[random.index(odd_elements.len())].parse::<Value>().unwrap();
+    let odd = |random: &mut Stream| {
+        odd_elements[random.index(odd_elements.len())].parse::<Value>().expect("it is JSON")
+    };
 
     let (mut history, mut set) = (History::new(), Vec::new());
     let mut open: [Option<(&str, Value)>; CLIENTS] = Default::default();
@@ -48,7 +50,7 @@ fn random_history(random: &mut Stream) -> History {
         };
 
         let (time, process) = (index as u64 * 1_000_000, Process::Client(client as u64));
-        history.push(Operation::new(index, time, process, kind, f, value)).unwrap();
+        history.push(Operation::new(index, time, process, kind, f, value)).expect("the order is legal");
     }
     history
 }

@@ -5,6 +5,8 @@
 
 pub(crate) mod broadcast;
 pub(crate) mod echo;
+pub(crate) mod list;
+pub(crate) mod typical;
 
 use std::{
     fs::File,

@@ -1,6 +1,6 @@
 //! Echo of any JSON, without decoding it.
 //!
-//! - Adds to `1-echo`: the value need not be a text, and the handler allocates nothing. `benches/throughput` measures this node.
+//! - Adds to `1-echo`: the value need not be a text, and the handler allocates nothing.
 //! - Costs: a lifetime, and a dependency on `serde_json` with its feature `raw_value`.
 
 use serde_json::value::RawValue;

@@ -212,7 +212,7 @@ pub(crate) struct Ids {
     pub(crate) in_reply_to: Option<u64>,
 }
 
-/// Makes the text of a payload a body on one line: adds the prefix of a part to the type, and the ids after the fields.
+/// Makes the text of a payload a body: adds the prefix of a part to the type, and the ids after the fields.
 #[inline(always)]
 pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde_json::Result<()> {
     const TYPE: &[u8] = br#"{"type":""#;
@@ -233,12 +233,6 @@ pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde
         write_id(text, br#""in_reply_to":"#, id);
     }
     text.push(b'}');
-    // Only a raw value can contain newlines, as white space between its tokens.
-    if memchr::memchr(b'\n', text).is_some() {
-        for newline in text.iter_mut().filter(|byte| **byte == b'\n') {
-            *newline = b' ';
-        }
-    }
     Ok(())
 }
 

@@ -17,7 +17,7 @@ use crate::base::{
     wire::{NodeId, RawMessage, write_json},
 };
 
-/// Appends the text of a payload. Only this is compiled for each type of payload.
+/// Appends the text of a payload, which must come from [`write_json`] and so has no newline. Only this is compiled for each type of payload.
 pub(crate) type WritePayload<'p> = &'p dyn Fn(&mut Vec<u8>) -> serde_json::Result<()>;
 
 #[derive(Default)]

@@ -183,7 +183,7 @@ impl<'m> RawMessage<'m> {
         Self { src: NodeId::EMPTY, dest: NodeId::EMPTY, body }
     }
 
-    /// Like [`from_line`](Self::from_line), in place.
+    /// Like [`from_line`](Self::from_line), in place. The message must be [empty](Self::empty).
     #[inline]
     pub(crate) fn read(&mut self, line: &'m str) -> Result<(), Error> {
         match scan_message(line, self) {

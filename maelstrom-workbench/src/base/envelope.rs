@@ -22,6 +22,21 @@ pub(crate) struct Envelope<Name, Body> {
 #[derive(Deserialize)]
 pub(crate) struct Text<'l>(#[serde(borrow)] pub(crate) Cow<'l, str>);
 
+/// A line that a node has sent, with its [leading type](leading_type). Several parts of a cluster need the type of every message, so
+/// it is read once.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TypedLine<'l> {
+    pub(crate) text: &'l str,
+    pub(crate) leading_type: Option<&'l str>,
+}
+
+impl<'l> TypedLine<'l> {
+    #[inline]
+    pub(crate) fn new(text: &'l str) -> Self {
+        Self { text, leading_type: leading_type(text) }
+    }
+}
+
 impl<'l, Name: Deserialize<'l>, Body: Deserialize<'l>> Envelope<Name, Body> {
     /// Parses a message in any form. Other members, such as the `id`, are ignored.
     pub(crate) fn parse(line: &'l str) -> Option<Self> {
@@ -89,15 +104,8 @@ pub(crate) fn len_without_id(line: &str) -> usize {
 /// Returns the [leading type](Envelope::leading_type) of a line that a node has just sent. The names are skipped unread, since
 /// this is asked of every message.
 #[inline]
-pub(crate) fn leading_type(line: &str) -> Option<&str> {
+fn leading_type(line: &str) -> Option<&str> {
     let rest = line.strip_prefix(r#"{"src":"#)?;
-    type_at_start(&rest[memchr::memchr(b'{', rest.as_bytes())?..])
-}
-
-/// Like [`leading_type`], for a line to which the network has added its id.
-#[inline]
-pub(crate) fn leading_type_after_id(line: &str) -> Option<&str> {
-    let rest = line.strip_prefix('{')?;
     type_at_start(&rest[memchr::memchr(b'{', rest.as_bytes())?..])
 }
 

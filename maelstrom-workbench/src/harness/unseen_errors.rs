@@ -12,7 +12,7 @@ use maelstrom::{
 };
 
 use crate::{
-    base::{envelope::leading_type, history::without_numbers, journal::is_client},
+    base::{envelope::TypedLine, history::without_numbers, journal::is_client},
     harness::record::{Warning, WarningKind},
 };
 
@@ -71,9 +71,9 @@ impl UnseenErrors {
     /// Examines a message that a node has sent, for its refusal of another node's request that it can't read. Callers often
     /// treat that like a time-out.
     #[inline]
-    pub(crate) fn sent(&mut self, line: &str) {
-        if leading_type(line) == Some("error")
-            && let Some(refusal) = refusal(line)
+    pub(crate) fn sent(&mut self, line: TypedLine<'_>) {
+        if line.leading_type == Some("error")
+            && let Some(refusal) = refusal(line.text)
         {
             self.add(refusal);
         }
@@ -82,7 +82,7 @@ impl UnseenErrors {
     /// Examines the log lines and the messages of a step.
     pub(crate) fn examine(&mut self, output: &Output) {
         self.examine_logs(&output.logs);
-        output.messages().for_each(|(_, line)| self.sent(line));
+        output.messages().for_each(|(_, line)| self.sent(TypedLine::new(line)));
     }
 
     pub(crate) fn examine_logs(&mut self, lines: &[LogLine]) {

@@ -10,6 +10,7 @@ use super::{
     phases::Phase,
 };
 use crate::{
+    base::envelope::TypedLine,
     harness::{
         derived::Caller,
         handshake::SetUp,
@@ -111,16 +112,23 @@ impl Cluster<'_> {
     }
 
     /// Sends an `init` to the nodes that are to be started by now. Returns whether there were any.
+    #[inline]
     pub(super) fn start_due_nodes(&mut self) -> bool {
         let mut any = false;
         while let Some(node) = self.nodes.take_due_start(self.now()) {
-            self.send_init(node);
-            for EarlyMessage { src, dest, line, trigger } in self.nodes.take_early_messages(node) {
-                self.send_line([Address(src), Address(dest)], &line, trigger);
-            }
+            self.start_first_time(node);
             any = true;
         }
         any
+    }
+
+    /// Sends a node its first `init`, and the messages that have waited for its start.
+    #[cold]
+    fn start_first_time(&mut self, node: usize) {
+        self.send_init(node);
+        for EarlyMessage { src, dest, line, trigger } in self.nodes.take_early_messages(node) {
+            self.send_line([Address(src), Address(dest)], TypedLine::new(&line), trigger);
+        }
     }
 
     /// Begins the phase in which the nodes that have clients get the workload's set-up request. Without one it is over at once.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::{
     base::{
+        envelope::TypedLine,
         journal::message_kind,
         layout::{Layout, Roster},
     },
@@ -83,11 +84,11 @@ impl Unreadable {
     pub(crate) fn watch_message(
         &mut self,
         node: usize,
-        line: &str,
+        line: TypedLine<'_>,
         runtime: Runtime,
         recording: &mut Recording,
     ) {
-        match self.nodes.get_mut(node).and_then(|node| node.watch.sent(line, runtime)) {
+        match self.nodes.get_mut(node).and_then(|node| node.watch.sent(line.text, runtime)) {
             Some(finding) => self.record_finding(finding, recording),
             None => self.unseen.sent(line),
         }

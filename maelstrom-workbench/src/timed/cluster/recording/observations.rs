@@ -9,7 +9,7 @@ use maelstrom_check::__private::CompactSort;
 
 use crate::{
     Value,
-    base::{envelope::leading_type, history::History, journal::message_kind, layout::intended_role},
+    base::{envelope::TypedLine, history::History, journal::message_kind, layout::intended_role},
     harness::possible_cause::{PossibleCause, StaleAnswer},
 };
 
@@ -93,17 +93,17 @@ impl Observations {
     }
 
     /// Records the kind of a message from a node to another node. Before the first restart this is not needed.
-    pub(crate) fn sent(&mut self, node: usize, dest: &str, line: &str, now: u64) {
+    pub(crate) fn sent(&mut self, node: usize, dest: &str, line: TypedLine<'_>, now: u64) {
         if self.restarted.is_empty() {
             return;
         }
 
         // Parsing each message would take a fifth of a run. A type that was a kind by itself wraps no enum.
-        if let Some(sent) = leading_type(line).and_then(|kind| self.sent.get_mut(kind)) {
+        if let Some(sent) = line.leading_type.and_then(|kind| self.sent.get_mut(kind)) {
             return sent.add(node, dest, now);
         }
 
-        let kind = message_kind(line);
+        let kind = message_kind(line.text);
         if let Some(sent) = self.sent.get_mut(&*kind) {
             sent.add(node, dest, now);
         } else if self.sent.len() < MAX_TYPES {
@@ -238,7 +238,7 @@ mod tests {
         let mut observations = Observations::default();
         let mut send = |node: usize, kind: &str, second: u64| {
             let line = format!(r#"{{"src":"n{node}","dest":"n0","body":{{"n":[1],"type":"{kind}"}}}}"#);
-            observations.sent(node, "n0", &line, second * SECOND);
+            observations.sent(node, "n0", TypedLine::new(&line), second * SECOND);
         };
         for node in 0..4 {
             send(node, "gossip", 1);
@@ -255,7 +255,7 @@ mod tests {
         );
         let mut send = |node: usize, dest: &str, kind: &str| {
             let line = format!(r#"{{"src":"n{node}","dest":"{dest}","body":{{"type":"{kind}"}}}}"#);
-            observations.sent(node, dest, &line, 4 * SECOND);
+            observations.sent(node, dest, TypedLine::new(&line), 4 * SECOND);
         };
         for node in [1, 2] {
             send(node, "n0", "gossip");
@@ -280,7 +280,7 @@ mod tests {
         let mut observations = Observations::default();
         observations.restarted(2, SECOND);
         for node in [0, 1] {
-            observations.sent(node, "n0", r#"{"body":{"type":"get"}}"#, 2 * SECOND);
+            observations.sent(node, "n0", TypedLine::new(r#"{"body":{"type":"get"}}"#), 2 * SECOND);
         }
 
         assert_eq!(observations.silent_since_restart(&nodes, &[0, 1, 2].into(), u64::MAX), []);

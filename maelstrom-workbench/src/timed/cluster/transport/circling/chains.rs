@@ -4,10 +4,7 @@ use std::{borrow::Cow, iter, sync::Arc};
 
 use crate::{
     Value,
-    base::{
-        envelope::leading_type_after_id,
-        journal::{Cause, message_type, summary},
-    },
+    base::journal::{Cause, message_type, summary},
     harness::{
         network::{Address, InFlight, Network},
         reply::body_of,
@@ -71,9 +68,9 @@ pub(super) struct Origin {
 }
 
 impl Chains {
-    /// Records a message that is being sent.
+    /// Records a message that is being sent, with its `type` if that has been read already.
     #[inline]
-    pub(super) fn add(&mut self, message: &Outgoing, network: &Network) -> Hop {
+    pub(super) fn add(&mut self, message: &Outgoing, known_type: Option<&str>, network: &Network) -> Hop {
         let [src, dest] = message.link;
         let is_from_node = network.is_node(src);
         self.has_causes |= is_from_node && message.trigger.is_some();
@@ -89,7 +86,11 @@ impl Chains {
             origin: Origin { id: message.id, operation, requests: self.requests },
             depth: 0,
             link: message.link.map(|end| u32::try_from(end.0).unwrap_or(u32::MAX)),
-            kind: if is_from_node && !network.is_client(dest) { self.kind_of(&message.line) } else { None },
+            kind: if is_from_node && !network.is_client(dest) {
+                self.kind_of(&message.line, known_type)
+            } else {
+                None
+            },
             is_delivered: false,
             is_paced: false,
             counts_down: false,
@@ -200,8 +201,8 @@ impl Chains {
     }
 
     #[inline]
-    fn kind_of(&mut self, line: &str) -> Option<u8> {
-        let name = leading_type_after_id(line).map_or_else(|| message_type(line), Cow::Borrowed);
+    fn kind_of(&mut self, line: &str, known_type: Option<&str>) -> Option<u8> {
+        let name = known_type.map_or_else(|| message_type(line), Cow::Borrowed);
 
         let position = match self.kinds.iter().position(|known| **known == *name) {
             Some(position) => position,

@@ -26,9 +26,14 @@ impl LongRun {
     pub(super) fn watch(&mut self, cluster: &Cluster<'_>) {
         self.turns += 1;
 
-        if self.turns.is_multiple_of(TURNS_PER_READING)
-            && let Some(taken) = self.take_due_line(thread_cpu_time())
-        {
+        if self.turns.is_multiple_of(TURNS_PER_READING) {
+            self.write_due_line(cluster);
+        }
+    }
+
+    #[cold]
+    fn write_due_line(&mut self, cluster: &Cluster<'_>) {
+        if let Some(taken) = self.take_due_line(thread_cpu_time()) {
             write_to_terminal(&describe(cluster, taken));
         }
     }

@@ -92,6 +92,13 @@ impl SimulatedBackend<'_> {
     /// Transcribes the operations and faults that have begun since the last call.
     #[inline]
     pub(super) fn transcribe_history(&mut self) {
+        if self.cluster.run().history.outline().operations().len() > self.transcribed_entries {
+            self.transcribe_new_entries();
+        }
+    }
+
+    #[cold]
+    fn transcribe_new_entries(&mut self) {
         let entries = self.cluster.run().history.outline().operations();
 
         for operation in &entries[self.transcribed_entries..] {

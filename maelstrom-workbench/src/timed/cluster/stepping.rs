@@ -59,6 +59,21 @@ impl Cluster<'_> {
         }
     }
 
+    /// Returns the time before which [`step_phase`](Self::step_phase) changes nothing, unless a client gets a reply or times out.
+    ///
+    /// Returns `None` if messages between nodes can change that time, as they do for a strategy or for the watch of traffic,
+    /// and in the phases that are short.
+    pub(super) fn phase_unchanged_until(&self) -> Option<Duration> {
+        match self.phases.current {
+            Phase::Main if !self.main_phase.has_strategy() => {
+                let late = self.main_phase.op_becomes_late(self.main_elapsed());
+                earlier(self.phase_deadline(), late.map(|due| self.main_phase.run_time(due)))
+            }
+            Phase::Recovering { .. } if !self.phases.watches_traffic() => self.phase_deadline(),
+            _ => None,
+        }
+    }
+
     /// Performs the next step of the phase, or begins the next phase. Returns whether there was anything to do.
     pub(super) fn step_phase(&mut self, actions: &mut Vec<BackendAction>) -> bool {
         let now = self.now();

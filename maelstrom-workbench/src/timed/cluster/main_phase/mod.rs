@@ -287,6 +287,13 @@ impl MainPhase {
         earlier(earlier(self.next_fault(), self.next_reaction()), earlier(op, end))
     }
 
+    /// Returns the time from which [`take_op`](Self::take_op) marks the next operation as late, if it finds no free worker.
+    /// [`deadline`](Self::deadline) leaves that time out, so the mark is set by whichever event comes next.
+    pub(crate) fn op_becomes_late(&self, elapsed: Duration) -> Option<Duration> {
+        let Ops::Drawn(ops) = &self.ops else { return None };
+        (!ops.is_late && self.has_ops(elapsed)).then_some(ops.next_due)
+    }
+
     /// Removes the next fault, if it is due.
     pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<Fault> {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;

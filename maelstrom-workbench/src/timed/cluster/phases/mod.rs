@@ -84,6 +84,11 @@ impl Phases {
         matches!(self.current, Phase::Main)
     }
 
+    /// Whether the end of the recovery depends on the messages of nodes.
+    pub(crate) fn watches_traffic(&self) -> bool {
+        self.traffic_watch.is_some()
+    }
+
     pub(crate) fn count_set_up_reply(&mut self) {
         if let Phase::SetUp { missing } = &mut self.current {
             *missing -= 1;

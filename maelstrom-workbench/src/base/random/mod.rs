@@ -5,6 +5,7 @@
 //! floating-point functions whose last digit depends on the machine.
 
 mod dictated;
+mod sub_streams;
 mod tape;
 
 use std::time::Duration;
@@ -12,7 +13,10 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng, rngs::ChaCha8Rng};
 
 use self::{dictated::Dictated, tape::Tape};
-pub(crate) use self::{dictated::Dictation, tape::Drawn};
+pub(crate) use self::{dictated::Dictation, sub_streams::SubStreams, tape::Drawn};
+
+/// The distance between two positions of a sub-stream, in blocks of the generator.
+const BLOCKS_PER_POSITION: u64 = 2;
 
 /// The streams of one run.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +35,7 @@ impl Streams {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&self.seed.to_le_bytes());
         key[8..16].copy_from_slice(&hash(name.as_bytes()).to_le_bytes());
-        Stream { generator: ChaCha8Rng::from_seed(key), dictated: None, tape: None }
+        Stream::of(ChaCha8Rng::from_seed(key))
     }
 }
 
@@ -44,6 +48,10 @@ pub struct Stream {
 }
 
 impl Stream {
+    fn of(generator: ChaCha8Rng) -> Self {
+        Self { generator, dictated: None, tape: None }
+    }
+
     /// The generator itself, for use with the traits of `rand`.
     pub fn rng(&mut self) -> &mut ChaCha8Rng {
         &mut self.generator
@@ -58,7 +66,6 @@ impl Stream {
 
     /// Moves to the `k`-th position of a sub-stream. Each position has room for many words before the next one.
     pub fn seek(&mut self, sub_stream: u64, k: u64) {
-        const BLOCKS_PER_POSITION: u64 = 2;
         self.generator.set_stream(sub_stream);
         self.generator.set_block_pos(k.wrapping_mul(BLOCKS_PER_POSITION));
     }

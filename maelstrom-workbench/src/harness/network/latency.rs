@@ -49,15 +49,24 @@ pub struct Latency {
 }
 
 impl Latency {
-    /// Draws the latency of a message between nodes, without the hop. `whole_ms` rounds it down (`Quirk::WholeMilliseconds`).
-    pub(super) fn draw(&self, mean: Duration, whole_ms: bool, fate: &mut Stream) -> Duration {
-        let drawn = match self.distribution {
+    /// Returns the latencies from and to clients, whose messages only take the time of a hop.
+    pub(super) fn of_clients(self) -> Self {
+        Self { hop: self.hop, ..Self::default() }
+    }
+
+    /// Draws the latency of a message, including its hop. `whole_ms` rounds the part without the hop down (`Quirk::WholeMilliseconds`).
+    #[inline]
+    pub(super) fn draw(&self, whole_ms: bool, fate: &mut Stream) -> Duration {
+        let Self { mean, distribution, hop } = *self;
+        let drawn = match distribution {
             Distribution::Constant => mean,
             // Maelstrom draws whole numbers below twice the mean; rounding down is equivalent.
             Distribution::Uniform => fate.uniform(mean * 2),
             Distribution::Exponential => fate.exponential(mean),
         };
-        if whole_ms { floor_to_ms(drawn) } else { drawn }
+        let drawn = if whole_ms { floor_to_ms(drawn) } else { drawn };
+
+        if hop.is_zero() { drawn } else { drawn + fate.exponential(hop) }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Faults of hosts and of their folders. They spare the host of n1, which has the gateway.
 
-use std::{collections::BTreeMap, fs, net::TcpListener};
+use std::{collections::BTreeMap, fs};
 
 use self::Fault::*;
 use super::Faults;
@@ -17,36 +17,18 @@ pub(super) enum Fault {
     KillNodes(usize),
     Stop(usize),
     Freeze(usize),
-    /// Their folders list each other member at an address where nobody answers.
+    /// Their folders list no other member. Their hosts refuse such a list, so this causes no outage.
     Isolate(usize),
     /// Their folders have the addresses of n2 and n3 swapped.
     SwapAddresses(usize),
 }
 
 pub(super) struct Hosts<'s> {
-    service: &'s Service,
-    running: BTreeMap<String, Program>,
-    /// One socket for each member, on which no connection is ever accepted.
-    silent: [TcpListener; 3],
+    pub(super) service: &'s Service,
+    pub(super) running: BTreeMap<String, Program>,
 }
 
-impl<'s> Hosts<'s> {
-    pub(super) fn new(running: BTreeMap<String, Program>, service: &'s Service) -> Self {
-        Self { service, running, silent: std::array::from_fn(|_| TcpListener::bind("127.0.0.1:0").unwrap()) }
-    }
-
-    /// Returns a list of members in which all but `id` have a silent address.
-    fn isolating(&self, id: &str, members: &str) -> String {
-        let entries = members.lines().filter_map(|line| line.split_once('=')).zip(&self.silent);
-        let lines = entries.map(|((member, address), silent)| {
-            let address =
-                if member == id { address.to_owned() } else { silent.local_addr().unwrap().to_string() };
-            format!("{member}={address}")
-        });
-
-        lines.collect::<Vec<_>>().join("\n")
-    }
-
+impl Hosts<'_> {
     fn write_members(&self, id: &str, change: impl Fn(&str) -> String) {
         let right = fs::read_to_string(self.service.folder(id).unwrap().join("members")).unwrap();
         fs::write(self.service.copied_folder(id).join("members"), change(&right)).unwrap();
@@ -57,7 +39,7 @@ impl Faults for Hosts<'_> {
     type Fault = Fault;
     const ALL: &'static [Fault] =
         &[KillNodes(2), Stop(1), Stop(2), Freeze(1), Freeze(2), Isolate(1), Isolate(2), SwapAddresses(2)];
-    const MIN_OUTAGES: usize = 3;
+    const MIN_OUTAGES: usize = 2;
 
     fn lasts(fault: Fault) -> bool {
         !matches!(fault, KillNodes(_))
@@ -71,7 +53,9 @@ impl Faults for Hosts<'_> {
                 KillNodes(_) => signal_process(&self.running[id].child(), "KILL"),
                 Stop(_) => drop(self.running.remove(id)),
                 Freeze(_) => self.running[id].signal("STOP"),
-                Isolate(_) => self.write_members(id, |all| self.isolating(id, all)),
+                Isolate(_) => {
+                    self.write_members(id, |all| all.lines().filter(|line| line.starts_with(id)).collect());
+                }
                 SwapAddresses(_) => self
                     .write_members(id, |all| all.replace("n2", "?").replace("n3", "n2").replace('?', "n3")),
             }

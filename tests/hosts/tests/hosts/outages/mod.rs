@@ -157,7 +157,7 @@ async fn run_directly(name: &str, seed: u64) {
     let network = Network::start(Transport::Direct, name);
     let mut site = Site::start(Service::from(&network), true).await;
 
-    let hosts = Hosts::new(take(&mut site.service.hosts), &site.service);
+    let hosts = Hosts { running: take(&mut site.service.hosts), service: &site.service };
     run(name, &site, hosts, true, seed).await;
 }
 

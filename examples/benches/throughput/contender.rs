@@ -58,14 +58,13 @@ impl Contender<'_> {
         Ok(total.expect("callgrind writes the total as `summary: 123`"))
     }
 
-    /// Returns the CPU time for requests that arrive through a pipe.
-    pub(crate) fn cpu_through_pipes(self, lines: &str) -> io::Result<Duration> {
-        let (cpu, ()) = children_cpu(|| {
+    /// Returns the CPU time for requests that arrive through a pipe, and the replies.
+    pub(crate) fn cpu_through_pipes(self, lines: &str) -> io::Result<(Duration, String)> {
+        children_cpu(|| {
             let mut conversation = self.converse()?;
-            conversation.ask_at_once(lines)?;
-            conversation.end()
-        })?;
-        Ok(cpu)
+            let replies = conversation.ask_at_once(lines)?;
+            conversation.end().map(|()| replies)
+        })
     }
 
     /// Returns the peak resident memory, in bytes, after the reply to the last request.
@@ -140,14 +139,14 @@ impl Conversation {
         Ok(replies)
     }
 
-    /// Writes all lines from another thread, in large chunks, and waits for a reply to each.
-    fn ask_at_once(&mut self, lines: &str) -> io::Result<()> {
+    /// Writes all lines from another thread, in large chunks, and returns the reply to each.
+    fn ask_at_once(&mut self, lines: &str) -> io::Result<String> {
         let Self { stdin, stdout, .. } = self;
         let mut reply = String::new();
 
         thread::scope(|scope| {
             scope.spawn(|| stdin.write_all(lines.as_bytes()).expect("the child reads all its input"));
-            lines.lines().try_for_each(|_| receive(stdout, &mut reply).map(drop))
+            lines.lines().map(|_| receive(stdout, &mut reply).map(str::to_owned)).collect()
         })
     }
 

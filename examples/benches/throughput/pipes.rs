@@ -21,7 +21,13 @@ pub(crate) fn compare(contenders: [Contender<'_>; 2], options: &Options) -> io::
 
     let lines = ECHO.lines(count);
     let costs = options.repeat(|| {
-        Ok(micros_each([node.cpu_through_pipes(&lines)?, tuned.cpu_through_pipes(&lines)?], count))
+        let (cpu, replies) = node.cpu_through_pipes(&lines)?;
+        let (tuned_cpu, expected) = tuned.cpu_through_pipes(&lines)?;
+
+        for (reply, expected) in replies.lines().zip(expected.lines()) {
+            assert_eq!(reply, expected, "the node and the tuned loop must send the same replies");
+        }
+        Ok(micros_each([cpu, tuned_cpu], count))
     })?;
     table::print("echo, pipes", names, Unit::Cpu, &costs, Some(0.8));
 

@@ -170,7 +170,10 @@ impl Stored {
     pub(super) fn reasons(&self) -> Vec<Reason> {
         // A run that could not be started has a text only.
         let texts = || self.texts("explanation").into_iter().map(Reason::Finding).collect();
-        self.run.read_back_reasons(member(&self.results, "reasons").unwrap_or_else(texts))
+        let reasons = member(&self.results, "reasons").unwrap_or_else(texts);
+
+        let has_kinds = self.results.get("reason-kinds").is_some();
+        if has_kinds { reasons } else { self.run.read_back_reasons(reasons) }
     }
 
     /// Returns the smaller run that fails in the same way, if there is one.

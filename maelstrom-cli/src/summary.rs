@@ -5,7 +5,7 @@ use std::{fmt::Write, fs};
 use maelstrom_check::__private::format;
 pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
-    __private::{Telling, WarningKind, results},
+    __private::{DiagnosticKind, Telling, results},
     OperationErrors, Run, Value,
     checker::Verdict,
     run_report::RunInfo,
@@ -144,7 +144,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome, suggestions: Suggestions) 
     let mut lines = Lines::default();
     let host = if test.simulate { "simulated" } else { "processes" };
     let nodes = count(plan.cluster.nodes.len(), "node");
-    let fell_behind = run.warning(WarningKind::FellBehind).is_some();
+    let fell_behind = run.warning(DiagnosticKind::FellBehind).is_some();
     let caveat = if fell_behind { ", but the run fell behind" } else { "" };
     let verdict_colour = if outcome.status == Status::Failed { Verdict::Invalid } else { run.verdict() };
     lines.verdict(

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom_workbench::{__private::WarningKind, Run};
+use maelstrom_workbench::{__private::DiagnosticKind, Run};
 
 use crate::summary::count;
 
 const FELL_BEHIND: &str = "fell-behind";
 
 /// The kinds that matter even if only one run of many has them, with their names in the file of a sweep.
-const KINDS: [(WarningKind, &str); 4] = [
-    (WarningKind::FellBehind, FELL_BEHIND),
-    (WarningKind::Stall, "stall"),
-    (WarningKind::Gap, "gap"),
-    (WarningKind::LostAcknowledgement, "lost-acknowledgement"),
+const KINDS: [(DiagnosticKind, &str); 4] = [
+    (DiagnosticKind::FellBehind, FELL_BEHIND),
+    (DiagnosticKind::Stall, "stall"),
+    (DiagnosticKind::Gap, "gap"),
+    (DiagnosticKind::LostAcknowledgement, "lost-acknowledgement"),
 ];
 
 /// For each kind, its first text and the number of runs that have it. A warning without such a kind stands for itself.
@@ -22,7 +22,7 @@ pub(crate) struct WarningList(BTreeMap<String, (String, usize)>);
 
 /// Returns the first warning of a run for each kind that matters in any run.
 pub(crate) fn by_kind(run: &Run) -> BTreeMap<String, String> {
-    let warning = |(kind, name): (_, &str)| Some((name.to_owned(), run.warning(kind)?.text));
+    let warning = |(kind, name): (_, &str)| Some((name.to_owned(), run.warning(kind)?.text.clone()));
     KINDS.into_iter().filter_map(warning).collect()
 }
 
@@ -62,7 +62,7 @@ impl WarningList {
 
 #[cfg(test)]
 mod tests {
-    use maelstrom_workbench::__private::Warning;
+    use maelstrom_workbench::Diagnostic;
 
     use super::*;
 
@@ -73,8 +73,8 @@ mod tests {
 
         for text in ["3 s late", "5 s late"] {
             let mut run = Run::default();
-            run.warn([Warning { text: text.to_owned(), kind: WarningKind::FellBehind }]);
-            run.warn([Warning::remark("nothing was read")]);
+            run.warn([Diagnostic::new(DiagnosticKind::FellBehind, text.to_owned())]);
+            run.warn([Diagnostic::remark("nothing was read")]);
             list.add_run(&run);
         }
         assert_eq!(list.in_short(), ["2 warnings", "2 runs fell behind"]);

@@ -30,7 +30,7 @@ pub use crate::{
     },
     harness::{
         nemesis::{FaultLog, Lack, Unfit, check_fitness},
-        record::{Lateness, ReasonKind, Telling, Warning, WarningKind},
+        record::{DiagnosticKind, Lateness, Limit, Telling, TimerState},
         schedule::ScheduleReplay,
     },
     model_check::{

@@ -17,7 +17,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::WarningKind,
+    __private::DiagnosticKind,
     Quirk, Value,
     checker::{CheckResult, Options, Verdict},
     cluster::{ClusterOptions, RunLimits},
@@ -249,7 +249,7 @@ fn problems(outcome: &Outcome) -> Vec<&str> {
 
 /// Returns the warnings, without those of a busy machine.
 fn warnings(outcome: &Outcome) -> Vec<&str> {
-    let kinds = [WarningKind::FellBehind, WarningKind::LateInit, WarningKind::LateSetUp];
+    let kinds = [DiagnosticKind::FellBehind, DiagnosticKind::LateInit, DiagnosticKind::LateSetUp];
     let of_machine = kinds.map(|kind| outcome.run.warning(kind).map_or_default(|warning| warning.text));
 
     outcome.run.warnings.iter().filter(|text| !of_machine.contains(text)).map(String::as_str).collect()
@@ -641,7 +641,7 @@ fn a_run_without_load_is_valid_only_if_the_nodes_did_something() {
 
     assert_eq!(idle.run.verdict(), Verdict::Unknown);
     assert_eq!(busy.run.verdict(), Verdict::Valid);
-    assert!(busy.run.warning(WarningKind::WithoutLoad).is_some(), "{:?}", warnings(&busy));
+    assert!(busy.run.warning(DiagnosticKind::WithoutLoad).is_some(), "{:?}", warnings(&busy));
 }
 
 /// Runs this program as a host, with a time limit of an hour.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom_workbench::{__private::WarningKind, Run, cluster::FINAL_PHASE_LIMIT, history::Kind};
+use maelstrom_workbench::{__private::DiagnosticKind, Run, cluster::FINAL_PHASE_LIMIT, history::Kind};
 
 use super::evaluation::Assessment;
 use crate::arguments::Plan;
@@ -10,9 +10,9 @@ use crate::arguments::Plan;
 /// Describes each timeout that this run has exceeded.
 pub(super) fn exceeded(plan: &Plan, run: &Run) -> Vec<String> {
     let final_reads = || run.history.outline().operations().iter().filter(|entry| entry.is_final);
-    let late_handshakes = [WarningKind::LateInit, WarningKind::LateSetUp].map(|kind| run.warning(kind));
+    let late_handshakes = [DiagnosticKind::LateInit, DiagnosticKind::LateSetUp].map(|kind| run.warning(kind));
     let mut exceeded: Vec<String> =
-        late_handshakes.into_iter().flatten().map(|warning| warning.text).collect();
+        late_handshakes.into_iter().flatten().map(|warning| warning.text.clone()).collect();
 
     if plan.test.options.client_timeout.is_some() {
         let timeout = plan.workload.timeout(&plan.cluster.latency);

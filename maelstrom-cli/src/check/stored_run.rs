@@ -4,7 +4,7 @@ use std::{fs, io, path::Path};
 
 use maelstrom_workbench::{
     __private::{
-        WarningKind,
+        DiagnosticKind,
         html::LogFiles,
         live::LiveRun,
         results::{PrettyJson, verdict_members},
@@ -99,10 +99,9 @@ fn judged(stored: &Stored) -> Result<Run, String> {
     run.check_results = judge(&*workload, &run.history, &checks(stored)?);
 
     // Results without `during-run` have the warnings of the last check among those of the run.
-    for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
-        let warning = warning.to_string();
-        run.warnings.retain(|stored| *stored != warning);
-    }
+    let of_checkers = run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings());
+    let of_checkers: Vec<String> = of_checkers.map(ToString::to_string).collect();
+    run.retain_warnings(|stored| !of_checkers.contains(&stored.text));
     Ok(run)
 }
 
@@ -140,7 +139,7 @@ fn checks(stored: &Stored) -> Result<checker::Options, String> {
         .consistency_models(models)
         .interrupted(interrupted);
 
-    checks.may_fail = stored.run.warning(WarningKind::WithoutLoad).is_some();
+    checks.may_fail = stored.run.warning(DiagnosticKind::WithoutLoad).is_some();
     Ok(checks)
 }
 

@@ -10,8 +10,7 @@ use maelstrom_workbench::{
         format_version::Format,
         input::{InputError, Json, Members, in_file, read_regular},
     },
-    Value,
-    cluster::Problem,
+    Diagnostic, Value,
 };
 
 /// The size of `results.json`, `run.json` and `schedule.json`, in MiB.
@@ -49,7 +48,7 @@ fn parse(text: &str) -> Result<Value, InputError> {
     }
     if let Some(problems) = results.get("problems") {
         // Without them, `check` could call the run of a crashed node valid.
-        problems.decode::<Vec<Problem>>("problems", "a list of objects with `time` and `text`")?;
+        problems.decode::<Vec<Diagnostic>>("problems", "a list of objects with `time` and `text`")?;
     }
     for name in ["seed", "history-start"] {
         results.get(name).map(|number| number.decode::<u64>(name, "a whole number")).transpose()?;

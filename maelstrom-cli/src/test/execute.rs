@@ -5,10 +5,10 @@ use std::{io, process::Stdio, sync::Arc, time::Duration};
 use maelstrom_workbench::{
     __private::{
         Budget, Deadline, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
-        StoreError, Transcriber, Transcript, Warning, default_diagnosis_deadline, interrupt_of_simulation,
-        lockstep, results::CappedRecorder,
+        StoreError, Transcriber, Transcript, default_diagnosis_deadline, interrupt_of_simulation, lockstep,
+        results::CappedRecorder,
     },
-    Run, Value,
+    Diagnostic, Run, Value,
     checker::Verdict,
     cluster::ClusterOptions,
     process::{self, Crash, Processes},
@@ -242,7 +242,7 @@ struct Hosted {
     record: process::Outcome,
     /// Whether it could be written.
     journal: io::Result<()>,
-    cut_journal: Option<Warning>,
+    cut_journal: Option<Diagnostic>,
 }
 
 /// Runs the nodes. A simulation has an `interrupt`.

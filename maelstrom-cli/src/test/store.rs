@@ -10,10 +10,7 @@ use std::{
     time::SystemTime,
 };
 
-use maelstrom_workbench::{
-    __private::{Warning, uncreated_store},
-    results::Store,
-};
+use maelstrom_workbench::{__private::uncreated_store, Diagnostic, results::Store};
 
 use crate::{arguments::Plan, style::warn};
 
@@ -63,8 +60,8 @@ pub(super) fn create_below(root: &Path, plan: &Plan) -> Store {
 }
 
 /// Returns the warning that files of a run are missing.
-pub(super) fn loss(store: &Store, error: &io::Error) -> Warning {
-    Warning::remark(format!("{}: the run can't be stored whole ({error})", store.path().display()))
+pub(super) fn loss(store: &Store, error: &io::Error) -> Diagnostic {
+    Diagnostic::remark(format!("{}: the run can't be stored whole ({error})", store.path().display()))
 }
 
 /// Writes and removes a file in a folder, or in the one in which it would be created. A search that passes leaves no store.

@@ -7,8 +7,8 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Warning, results::CappedRecorder, with_ticker},
-    RunObserver,
+    __private::{results::CappedRecorder, with_ticker},
+    Diagnostic, RunObserver,
     history::Operation,
     journal::{Event, EventKind},
 };
@@ -69,7 +69,7 @@ impl Watcher {
     }
 
     /// Returns the warning that the journal lacks messages, if it does.
-    pub(super) fn cut_journal(&self, history_start: Duration) -> Option<Warning> {
+    pub(super) fn cut_journal(&self, history_start: Duration) -> Option<Diagnostic> {
         self.recorder.as_ref()?.warning(history_start)
     }
 

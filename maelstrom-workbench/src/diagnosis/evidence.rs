@@ -11,7 +11,7 @@ use crate::{
     },
     harness::{
         checker::format::count,
-        record::{ProblemKind, Run, Warning},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
     report::results::FIRST_RUN,
 };
@@ -24,7 +24,7 @@ pub struct Evidence {
     /// The run to show: the first one, or a rerun that fails in the same way. Its warnings begin with the `notes`.
     pub run: Run,
     /// How the runs differ, unless that is a problem of the run; and which of them is shown.
-    pub notes: Vec<Warning>,
+    pub notes: Vec<Diagnostic>,
 }
 
 /// The run that is shown.
@@ -52,7 +52,7 @@ impl FirstRun<'_> {
 
         // `check_determinism` has made a problem of it.
         let problem = divergence.to_problem();
-        let mut notes = vec![Warning::remark(shown.note())];
+        let mut notes = vec![Diagnostic::remark(shown.note())];
         if !self.run.problems.contains(&problem) {
             notes.insert(0, divergence.to_warning());
         } else if !run.problems.contains(&problem) {
@@ -74,7 +74,7 @@ impl FirstRun<'_> {
     /// Makes reruns with a journal, until one makes the same steps or fails in the same way.
     fn with_messages(&self, budget: Budget) -> (Run, Shown) {
         let mut wanted = self.run.clone();
-        wanted.problems.retain(|problem| problem.kind != ProblemKind::DoesNotRepeat);
+        wanted.problems.retain(|problem| problem.kind != DiagnosticKind::DoesNotRepeat);
         let failure = Failure::of(&wanted);
         let is_alike = |run: &Run| {
             let is_same_failure = failure.as_ref().is_none_or(|failure| failure.is_in(run));

@@ -32,7 +32,7 @@ use crate::{
         shrink::{Candidates, Effort, Shrunk},
         turning_point::turning_point,
     },
-    harness::record::{Run, Warning},
+    harness::record::{Diagnostic, Run},
     report::findings::TurningPoint,
     timed::{
         config::ClusterOptions,
@@ -74,7 +74,7 @@ pub struct Diagnosis {
     /// Whether the deadline or a signal has ended the search for a smaller run.
     pub is_cut_short: bool,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
-    pub warning: Option<Warning>,
+    pub warning: Option<Diagnostic>,
     /// What there is instead of the others, if the run does not repeat.
     pub evidence: Option<Evidence>,
     /// The error that left the destination incomplete.

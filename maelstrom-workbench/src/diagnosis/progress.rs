@@ -17,7 +17,7 @@ use crate::{
         signals::is_interrupted,
         terminal::{current_test, write_to_terminal},
     },
-    harness::{checker::format::count, record::Problem},
+    harness::{checker::format::count, record::Diagnostic},
     report::findings::Size,
 };
 
@@ -94,7 +94,7 @@ impl Progress {
     pub(super) fn show_during<T>(
         &self,
         verdict: &str,
-        problem: Option<&Problem>,
+        problem: Option<&Diagnostic>,
         work: impl FnOnce() -> T,
     ) -> T {
         let start = AwakeInstant::now();

@@ -5,7 +5,7 @@ use maelstrom_check::__private::CompactSort;
 use super::Journal;
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun, RerunError},
-    harness::record::{NodeState, Run, Warning},
+    harness::record::{Diagnostic, NodeState, Run},
 };
 
 /// How `Debug` begins the standard library's points in time.
@@ -14,7 +14,7 @@ const TYPES: [&str; 2] = ["Instant {", "SystemTime {"];
 impl FirstRun<'_> {
     /// Returns a warning if the states of a rerun hold a point in time that is another in the next rerun. One that follows virtual
     /// time is the same.
-    pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<Warning>, Divergence> {
+    pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<Diagnostic>, Divergence> {
         if recorded.states.iter().all(|state| points_in_time(state).is_empty()) {
             return Ok(None);
         }
@@ -30,7 +30,7 @@ impl FirstRun<'_> {
         let differing = pairs.find(|(one, other)| points_in_time(one) != points_in_time(other));
 
         Ok(differing.map(|(state, _)| {
-            Warning::remark(format!("the state of {} has an `Instant` or a `SystemTime` of the system's clock, which hardly moves while virtual \
+            Diagnostic::remark(format!("the state of {} has an `Instant` or a `SystemTime` of the system's clock, which hardly moves while virtual \
                  time passes. If the node acts on it, that may be the cause, and a slower machine may make another run: use \
                  `ctx.now()`, or the crate `maelstrom-deterministic` (docs/guide/determinism.md)",
                 recorded.schedule.nodes[state.node]))

@@ -96,7 +96,7 @@ impl Destination<'_> {
 
             run.warn(diagnosis.warning.clone());
             run.is_of_other_run = shrunk.is_of_other_run;
-            run.warnings.extend(shrunk.is_of_other_run.then(|| OTHER_RUN.to_owned()));
+            run.remark(shrunk.is_of_other_run.then(|| OTHER_RUN.to_owned()));
             let written = write_with_journal(&run, &store, Journal::Missing, info);
 
             told = Some(run.into_story());

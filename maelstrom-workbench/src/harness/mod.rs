@@ -15,14 +15,12 @@
 //! | [`tolerance`] | what a test allows, and so what a search or a smaller run may do |
 //! | [`node`] | how a node is started and stepped |
 //! | [`handler_name`] | which handlers have run in a step |
-//! | [`abandoned_data`] | which stored data an upgrade must not leave behind |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`attempts`] | which requests with an idempotency key are one operation, and which reply ends it |
 //! | [`reply`] | which errors are results, definite or indefinite |
 //! | [`restarted_copy`] | in what a copy that is restarted from the storage has to equal its node |
-//! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
-//! | [`unseen_errors`] | which errors within nodes a failing run names |
+//! | [`detectors`] | which events are suspicious, and what they mean for the verdict |
 //! | [`route`] | how messages that don't stop are named |
 //! | [`properties`] | invariants, liveness and reachability properties |
 //! | [`recovery`] | the time to recover, and the final operations after it |
@@ -33,14 +31,13 @@
 //! No scheduler interprets a reply, evaluates a property or writes an entry of a history itself.
 //! `tests/library/modes/shared_rules.rs` compares the two schedulers.
 
-pub(crate) mod abandoned_data;
 pub(crate) mod attempts;
 pub mod checker;
 pub(crate) mod derived;
+pub(crate) mod detectors;
 pub(crate) mod handler_coverage;
 pub(crate) mod handler_name;
 pub(crate) mod handshake;
-pub(crate) mod idleness;
 pub(crate) mod nemesis;
 pub mod network;
 pub(crate) mod node;
@@ -60,6 +57,4 @@ pub mod service;
 pub(crate) mod services;
 pub(crate) mod tolerance;
 pub(crate) mod typed;
-pub(crate) mod unreadable;
-pub(crate) mod unseen_errors;
 pub mod workload;

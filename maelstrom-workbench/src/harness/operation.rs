@@ -10,8 +10,19 @@ use crate::{
         history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
         keyed::KeyedCall,
     },
-    harness::workload::{Op, RequestBody, Session, Workload},
+    harness::{
+        network::Address,
+        workload::{Op, RequestBody, Session, Workload},
+    },
 };
+
+/// The ends and the id of a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RequestHeader {
+    pub(crate) client: Address,
+    pub(crate) node: usize,
+    pub(crate) msg_id: u64,
+}
 
 /// A request, with the operation that the checker will see for it.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,7 +7,7 @@ use maelstrom_check::__private::ONE_WAY;
 use super::{
     observer::RunObserver,
     operation::Completion,
-    record::{Problem, ProblemKind, Run},
+    record::{Diagnostic, DiagnosticKind, Run},
 };
 use crate::{
     Value,
@@ -172,13 +172,13 @@ impl Recorder<'_> {
     }
 
     /// Records something that makes the run invalid whatever its history says.
-    pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
+    pub(crate) fn problem(&mut self, kind: DiagnosticKind, text: String) {
         self.problem_of(None, kind, text);
     }
 
     /// Records a problem, with the node whose failure it is.
-    pub(crate) fn problem_of(&mut self, failed_node: Option<String>, kind: ProblemKind, text: String) {
-        self.run.problems.push(Problem { time: self.now, kind, failed_node, text });
+    pub(crate) fn problem_of(&mut self, failed_node: Option<String>, kind: DiagnosticKind, text: String) {
+        self.run.problems.push(Diagnostic { time: self.now, failed_node, ..Diagnostic::new(kind, text) });
     }
 
     fn lasting_fault(&mut self, step: Fault, asked: Value, done: Value) {

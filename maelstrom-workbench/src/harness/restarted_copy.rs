@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 
 use super::{
     node::{NodeInput, NodePast, NodeStart, SimulatedNode},
-    record::{ProblemKind, Warning},
+    record::{Diagnostic, DiagnosticKind},
 };
 use crate::base::journal::is_client;
 
@@ -50,7 +50,7 @@ pub(crate) struct RestartedCopies<'t> {
 }
 
 pub(crate) struct Mismatch {
-    pub(crate) kind: ProblemKind,
+    pub(crate) kind: DiagnosticKind,
     /// It continues "a copy of the node".
     pub(crate) text: String,
 }
@@ -75,13 +75,13 @@ impl<'t> RestartedCopies<'t> {
     }
 
     /// Returns a warning for each comparison that it could never make.
-    pub(crate) fn check(&self) -> Result<Vec<Warning>, Mismatch> {
+    pub(crate) fn check(&self) -> Result<Vec<Diagnostic>, Mismatch> {
         self.lives.iter().try_for_each(|life| self.check_life(life))?;
 
         let comparisons = [("reply", &self.has_compared_replies), ("data", &self.has_compared_data)];
         let missing = comparisons.into_iter().filter(|(_, is_made)| !is_made.get());
         let warning = |(what, _)| {
-            Warning::of_hollow_property(format!(
+            Diagnostic::of_hollow_property(format!(
                 "`check_restarts` has compared no {what}: it needs a node that starts and replies without waiting, and whose \
                  timers come to rest"
             ))
@@ -202,7 +202,7 @@ impl<'t> RestartedCopies<'t> {
 
 impl Mismatch {
     fn new(subject: &str, text: String) -> Self {
-        Self { kind: ProblemKind::RestartedCopy(subject.to_owned()), text }
+        Self { kind: DiagnosticKind::RestartedCopy(subject.to_owned()), text }
     }
 }
 

@@ -1,66 +1,25 @@
-//! Reasons why the absence of a counterexample proves nothing.
+//! The diagnostics with which a model check explains why the absence of a counterexample proves nothing.
 
 use std::fmt;
 
-use super::scripts::ScriptKind;
 use maelstrom_check::__private::outside_model_advice;
 
+use super::{
+    scripts::ScriptKind,
+    trace::{Trace, TraceEvent},
+};
 use crate::{
     Value,
-    harness::{route::Route, workload::Op},
-    model_check::trace::{Trace, TraceEvent},
+    harness::{
+        record::{Diagnostic, DiagnosticKind as Kind},
+        route::Route,
+        workload::Op,
+    },
 };
 
 /// The usual causes of nondeterminism.
 const CAUSES: &str =
     "Usual causes are the order of a `HashMap`, the system's clock, and other random generators";
-
-#[derive(Clone, Debug)]
-pub(crate) enum Doubt {
-    /// A node is no function of its inputs.
-    Nondeterministic { node: String },
-    /// A counterexample did not fail again in the same way.
-    Unconfirmed { reason: Option<String> },
-    /// A scenario, or a call of a load, waits for time.
-    BlockedScript(ScriptKind),
-    /// A property has asked for the time.
-    NoCommonTime { property: String },
-    /// A liveness property does not hold in the empty trace.
-    StarvedProperty { property: String },
-    /// Assumptions have ended the traces, as this text says, before there was anything to judge.
-    EndedEarly(String),
-    /// The model specifies nothing for a call.
-    UnhandledByModel { call: Op, reply: Option<Value> },
-    /// The model does what no specification may. The text says what.
-    UnfitModel(String),
-    /// A call lacks the field by which operations are independent.
-    MissingKey { f: String, field: String },
-    /// No operation of this function was served in any history.
-    NeverServed { f: String, error: String },
-    /// A node replied to no request in any history.
-    SilentNode { node: String },
-    /// A version or a role did not serve the requests that it got. The text says which.
-    UnservingNodes(String),
-    /// States were merged by a `Debug` that leaves out a field.
-    HandwrittenDebug { node: String, field: String },
-    /// A request that may not block has got no reply, without any fault. The text says which.
-    Stuck(String),
-    /// A client's script reached its end in no history. In some it may have given up with an error.
-    UnfinishedClient { client: String, error: Option<String> },
-    /// A signal has ended the search.
-    #[cfg(all(unix, feature = "programs"))]
-    Interrupted,
-    /// A trace could not be checked.
-    Limit(SearchLimit),
-    /// A trace lacks evidence that a timed run would need, too, such as a final read.
-    MissingEvidence { reason: String, trace: Option<Box<Trace>> },
-    /// The checker found none of the longest histories valid.
-    NeverDecided,
-    /// A trace can't be read, or has a line that no run of this cluster can have.
-    Mistake(String),
-    /// A trace can't be followed to its end. `at` describes the impossible step.
-    Diverged { at: String, possible: Vec<TraceEvent> },
-}
 
 /// A size at which the search gives up. It is never a witness, since a right node may exceed it.
 #[derive(Clone, Debug)]
@@ -84,95 +43,91 @@ pub(crate) enum SearchLimit {
     Actions(usize),
 }
 
-impl Doubt {
-    /// Whether the search may have skipped traces.
-    pub(super) fn is_about_determinism(&self) -> bool {
-        matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed { .. })
-    }
+pub(super) fn nondeterministic(node: &str) -> Diagnostic {
+    let text = format!("{node} behaves differently when its inputs are repeated. {CAUSES}");
+    Diagnostic::new(Kind::Nondeterministic, text)
 }
 
-impl fmt::Display for Doubt {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Nondeterministic { node } => {
-                write!(out, "{node} behaves differently when its inputs are repeated. {CAUSES}")
-            }
-            Self::Unconfirmed { reason } => {
-                let reason = reason.as_ref().map_or_default(|reason| format!(" ({reason})"));
-                write!(
-                    out,
-                    "a trace failed{reason}, but not in the same way when it was repeated. {CAUSES}, or scenarios \
-                     and properties that keep state outside themselves"
-                )
-            }
-            Self::BlockedScript(script) => out.write_str(script.why_blocked()),
-            Self::NoCommonTime { property } => write!(
-                out,
-                "\"{property}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it \
-                 to timed runs"
-            ),
-            Self::StarvedProperty { property } => write!(
-                out,
-                "\"{property}\" was not checked: it does not hold after a trace without the test's load and changes of \
-                 nodes. Either it needs them, or the nodes are wrong. Check it with a scenario alone, or in timed runs"
-            ),
-            Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
-                let fields = if value.is_null() { String::new() } else { format!(" {value}") };
-                let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);
-                write!(out, "the model can't handle `{f}{fields}`: {reply}; {}", outside_model_advice(f))
-            }
-            Self::MissingKey { f, field } => {
-                write!(
-                    out,
-                    "`{f}` has no field `{field}`, by which operations are independent; {}",
-                    outside_model_advice(f)
-                )
-            }
-            Self::NeverServed { f, error } => {
-                write!(
-                    out,
-                    "no `{f}` succeeded in any trace ({error}). Is this the node's workload? Does it need \
-                     `timers` or a warm-up (`after`), to elect a leader, for example?"
-                )
-            }
-            Self::SilentNode { node } => {
-                write!(out, "{node} replied to no request in any trace")
-            }
-            Self::EndedEarly(text) => write!(out, "{text}, and no trace was left to judge"),
-            Self::UnservingNodes(text) | Self::UnfitModel(text) | Self::Stuck(text) => out.write_str(text),
-            Self::HandwrittenDebug { node, field } => write!(
-                out,
-                "states with the same `Debug` were merged, but that of `{node}` leaves out `{field}`. \
-                 Derive `Debug` or `Hash`, or name all that matters in a `.fingerprint(…)`"
-            ),
-            #[cfg(all(unix, feature = "programs"))]
-            Self::Interrupted => out.write_str("the orders that it had not tried may fail"),
-            Self::Limit(limit) => limit.fmt(out),
-            Self::UnfinishedClient { client, error: Some(error) } => write!(
-                out,
-                "the scenario of client {client} ends in no trace, since an error stops it {error}. Does it need \
-                 `timers` or a warm-up (`after`)?"
-            ),
-            Self::UnfinishedClient { client, error: None } => {
-                write!(out, "the scenario of client {client} ends in no trace, since it waits for a reply")
-            }
-            Self::MissingEvidence { reason, trace } => {
-                out.write_str(reason)?;
-                let Some(trace) = trace else { return Ok(()) };
+/// Describes a counterexample that did not fail again in the same way.
+pub(super) fn unconfirmed(reason: Option<&str>) -> Diagnostic {
+    let reason = reason.map_or_default(|reason| format!(" ({reason})"));
+    let text = format!(
+        "a trace failed{reason}, but not in the same way when it was repeated. {CAUSES}, or scenarios \
+         and properties that keep state outside themselves"
+    );
+    Diagnostic::new(Kind::Unconfirmed, text)
+}
 
-                out.write_str(", after this trace:")?;
-                trace.to_string().lines().try_for_each(|line| write!(out, "\n    {line}"))
-            }
-            Self::NeverDecided => out.write_str(
-                "the checker could not decide any of the longest histories. Does it need more `operations`?",
-            ),
-            Self::Mistake(error) => out.write_str(error),
-            Self::Diverged { at, possible } => {
-                write!(out, "{at}\n  these are:")?;
-                possible.iter().try_for_each(|step| write!(out, "\n    {step}"))
-            }
-        }
+pub(super) fn blocked_script(script: ScriptKind) -> Diagnostic {
+    Diagnostic::new(Kind::BlockedScript, script.why_blocked())
+}
+
+pub(super) fn timed_property(name: &str) -> Diagnostic {
+    let text = format!(
+        "\"{name}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it to timed runs"
+    );
+    Diagnostic::new(Kind::TimedProperty, text)
+}
+
+pub(super) fn starved_property(name: &str) -> Diagnostic {
+    let text = format!(
+        "\"{name}\" was not checked: it does not hold after a trace without the test's load and changes of \
+         nodes. Either it needs them, or the nodes are wrong. Check it with a scenario alone, or in timed runs"
+    );
+    Diagnostic::new(Kind::StarvedProperty, text)
+}
+
+pub(super) fn unhandled_by_model(Op { f, value, .. }: &Op, reply: Option<&Value>) -> Diagnostic {
+    let fields = if value.is_null() { String::new() } else { format!(" {value}") };
+    let reply = reply.map_or("no reply at once".to_owned(), Value::to_string);
+    let text = format!("the model can't handle `{f}{fields}`: {reply}; {}", outside_model_advice(f));
+    Diagnostic::new(Kind::UnfitModel, text)
+}
+
+pub(super) fn missing_key(f: &str, field: &str) -> Diagnostic {
+    let advice = outside_model_advice(f);
+    let text = format!("`{f}` has no field `{field}`, by which operations are independent; {advice}");
+    Diagnostic::new(Kind::MissingKey, text)
+}
+
+pub(super) fn never_served(f: &str, error: &str) -> Diagnostic {
+    let text = format!(
+        "no `{f}` succeeded in any trace ({error}). Is this the node's workload? Does it need \
+         `timers` or a warm-up (`after`), to elect a leader, for example?"
+    );
+    Diagnostic::new(Kind::NeverServed, text)
+}
+
+/// Takes the description of the assumptions that have ended the traces.
+pub(super) fn ended_early(ended: &str) -> Diagnostic {
+    Diagnostic::new(Kind::EndedEarly, format!("{ended}, and no trace was left to judge"))
+}
+
+/// Takes the error with which the scenario has given up in some trace, if it has.
+pub(super) fn unfinished_scenario(client: &str, error: Option<&str>) -> Diagnostic {
+    let cause = error.map_or("it waits for a reply".to_owned(), |error| {
+        format!("an error stops it {error}. Does it need `timers` or a warm-up (`after`)?")
+    });
+    let text = format!("the scenario of client {client} ends in no trace, since {cause}");
+    Diagnostic::new(Kind::UnfinishedScenario, text)
+}
+
+pub(super) fn missing_evidence(mut reason: String, trace: Option<&Trace>) -> Diagnostic {
+    if let Some(trace) = trace {
+        reason += ", after this trace:";
+        reason.extend(trace.to_string().lines().flat_map(|line| ["\n    ", line]));
     }
+    Diagnostic::new(Kind::MissingEvidence, reason)
+}
+
+/// Takes the description of the impossible step, and the steps that are possible in its place.
+pub(super) fn impossible_step(step: &str, possible: &[TraceEvent]) -> Diagnostic {
+    let possible: Vec<String> = possible.iter().map(|step| format!("\n    {step}")).collect();
+    Diagnostic::new(Kind::ImpossibleStep, format!("{step}\n  these are:{}", possible.concat()))
+}
+
+pub(super) fn limit(limit: &SearchLimit) -> Diagnostic {
+    Diagnostic::new(Kind::SearchLimit, limit.to_string())
 }
 
 impl fmt::Display for SearchLimit {

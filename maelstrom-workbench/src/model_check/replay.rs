@@ -2,12 +2,15 @@
 
 use super::{
     Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Setup, State, StateSpace, TraceRecording,
-    commentary::Commentary, doubt::Doubt, recording::missing_in_replay, state_space::RecoveryLog,
+    commentary::Commentary, recording::missing_in_replay, state_space::RecoveryLog,
 };
 use crate::{
     base::input::Writes,
     harness::{checker::Verdict, panics},
-    model_check::trace::{Trace, TraceStep, Version},
+    model_check::{
+        doubt,
+        trace::{Trace, TraceStep, Version},
+    },
 };
 
 pub(crate) struct Replayed {
@@ -77,24 +80,23 @@ impl Replay {
 
         result.doubt = match self.follow(trace) {
             Ok(()) if self.space.clients.histories.blocked_script.is_some() => {
-                self.space.clients.histories.blocked_script.map(Doubt::BlockedScript)
+                self.space.clients.histories.blocked_script.map(doubt::blocked_script)
             }
             Ok(()) if self.space.pruning.reached_limit.is_some() => {
-                self.space.pruning.reached_limit.clone().map(Doubt::Limit)
+                self.space.pruning.reached_limit.as_ref().map(doubt::limit)
             }
             Ok(()) => {
                 let verdicts = &self.space.verdicts;
                 verdicts
                     .early_ends
                     .describe("trace")
-                    .map(Doubt::EndedEarly)
+                    .map(|ended| doubt::ended_early(&ended))
                     .or(verdicts.doubt_about_evidence(None))
             }
             Err(at) if at.is_mistake() => return self.refused(at),
-            Err(at) => Some(Doubt::Diverged {
-                at: at.to_string(),
-                possible: self.space.possible_events(&self.state),
-            }),
+            Err(at) => {
+                Some(doubt::impossible_step(&at.to_string(), &self.space.possible_events(&self.state)))
+            }
         };
         result.depth = self.steps.len();
 
@@ -108,17 +110,13 @@ impl Replay {
             space.checked_run(recording, &state)
         };
         if run.verdict() == Verdict::Invalid {
-            run.warnings.extend(space.servers.take_warnings(true));
+            run.remark(space.servers.take_warnings(true));
             result.failure =
                 Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, commentary, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(&space.setup, &run, result.depth);
-            let untimed = space
-                .properties
-                .monitor
-                .lacking_time()
-                .map(|name| Doubt::NoCommonTime { property: name.into() });
-            result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
+            let untimed = space.properties.monitor.lacking_time().map(doubt::timed_property);
+            result.doubt = untimed.or(reason.map(|reason| doubt::missing_evidence(reason, None)));
         }
 
         result.warnings = space.servers.take_warnings(false);

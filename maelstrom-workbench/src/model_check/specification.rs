@@ -9,9 +9,10 @@ use crate::{
     harness::{
         checker::{Model, ModelNode, model::Numbers},
         operation::op_of_call,
+        record::{Diagnostic, DiagnosticKind},
         reply::{ErrorClass, ErrorReply, answer_of},
     },
-    model_check::{doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages},
+    model_check::{doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
 
 /// How often the model gets a request that a node has refused, to see whether it would refuse a little later.
@@ -33,7 +34,7 @@ pub(crate) struct Specification {
     pub(super) has_skipped_error_data: bool,
     pub(super) errors: UncomparedErrors,
     /// The first request that the model could not handle.
-    pub(super) doubt: Option<Doubt>,
+    pub(super) doubt: Option<Diagnostic>,
 }
 
 /// The state of each independent object that is not in the initial one, by its key.
@@ -138,11 +139,13 @@ impl Specification {
             }
             Ok(None) if message.msg_id.is_none() => None,
             Ok(reply) => {
-                self.doubt.get_or_insert(Doubt::UnhandledByModel { call: op_of_call(message.body()), reply });
+                self.doubt.get_or_insert_with(|| {
+                    doubt::unhandled_by_model(&op_of_call(message.body()), reply.as_ref())
+                });
                 None
             }
             Err(reason) => {
-                self.doubt.get_or_insert(Doubt::UnfitModel(reason));
+                self.doubt.get_or_insert(Diagnostic::new(DiagnosticKind::UnfitModel, reason));
                 None
             }
         };
@@ -236,7 +239,7 @@ impl Specification {
         let call = op_of_call(request);
 
         call.value.get(field).cloned().unwrap_or_else(|| {
-            self.doubt = Some(Doubt::MissingKey { f: call.f.to_string(), field: field.clone() });
+            self.doubt = Some(doubt::missing_key(&call.f, field));
             Value::Null
         })
     }

@@ -3,9 +3,9 @@
 use std::{fmt, rc::Rc, time::Duration};
 
 use super::participant::Failure;
-use crate::harness::{
-    properties::PropertyViolation,
-    record::{Gist, ProblemKind},
+use crate::{
+    base::history::without_numbers,
+    harness::{properties::PropertyViolation, record::DiagnosticKind},
 };
 
 #[derive(Clone)]
@@ -32,12 +32,12 @@ pub(crate) enum Defect {
 }
 
 impl Defect {
-    pub(crate) fn kind(&self) -> ProblemKind {
+    pub(crate) fn kind(&self) -> DiagnosticKind {
         match self {
             Self::Participant(failure, _) => match &**failure {
-                Failure::Engine(failure) => ProblemKind::of_failure(failure, &failure.to_string()),
-                Failure::SetupFailed(text) => ProblemKind::ScenarioFailure(Gist::of(text)),
-                other => ProblemKind::NodeFailure(Gist::of(&other.to_string())),
+                Failure::Engine(failure) => DiagnosticKind::of_failure(failure, &failure.to_string()),
+                Failure::SetupFailed(text) => DiagnosticKind::ScenarioFailure(without_numbers(text)),
+                other => DiagnosticKind::NodeFailure(without_numbers(&other.to_string())),
             },
             Self::Property(violation) => violation.kind(),
             Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.kind(),

@@ -4,9 +4,9 @@
 
 pub use crate::{
     base::layout::{Layout, role_of},
-    harness::{
-        record::{Problem, Traffic},
-        recovery::FINAL_PHASE_LIMIT,
-    },
+    harness::{record::Traffic, recovery::FINAL_PHASE_LIMIT},
     timed::config::{ClusterOptions, RunLimits},
 };
+
+/// A [`Diagnostic`](crate::Diagnostic) that makes a run invalid whatever its history says.
+pub type Problem = crate::Diagnostic;

@@ -8,9 +8,11 @@
 //! only this workbench knows:
 //!
 //! - `format-version`, which holds for the history and the journal, too
-//! - `explanation`, and the same [`reasons`](crate::Reason) as data
+//! - `explanation`, the same [`reasons`](crate::Reason) as data, and `reason-kinds`: the
+//!   [kinds](crate::Diagnostic::kind_name) of all that makes the verdict invalid or unknown
 //! - `problems`, [`possible-causes`](crate::PossibleCause) of a wrong result, `warnings` and `maelstrom-would`; `during-run`
-//!   has those warnings and differences that were noted during the run, without the checkers'
+//!   has those warnings and differences that were noted during the run, without the checkers'. Its `diagnostics` are
+//!   those warnings as objects. Like `problems`, each has a `kind`, a `severity` and a `text`
 //! - `errors` of operations [by function](crate::OperationErrors), and `latencies` in ms by function and quantile
 //! - the [figures](crate::run_report::ReportData::figures) of the report
 //! - `report-on-demand`, if `demo` has left the report to `serve`

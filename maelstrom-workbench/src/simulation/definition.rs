@@ -24,9 +24,10 @@ use crate::{
     base::options::{InMaelstrom, TestOption},
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
-        idleness::{Activity, Idleness},
+        detectors::idleness::Activity,
         nemesis::FaultKind,
         network::SIMULATED_HOP,
+        record::Diagnostic,
         schedule::Schedule,
         typed::Typed,
         workload::Workload,
@@ -174,19 +175,17 @@ impl TestDefinition {
     }
 
     /// Returns the warning, if its nodes are known to have done nothing so far.
-    pub(super) fn idleness(&self) -> Option<Idleness> {
-        let cause = if self.has_no_load() { Idleness::MissingLoad } else { Idleness::UnusedLoad };
-
-        self.activity.as_ref()?.is_idle().then_some(cause)
+    pub(super) fn idleness(&self) -> Option<Diagnostic> {
+        self.activity.as_ref()?.idleness(!self.has_no_load())
     }
 
     /// Says what its runs have left untested, however valid each of them is.
-    pub(super) fn doubt(&self) -> Option<String> {
+    pub(super) fn doubt(&self) -> Option<Diagnostic> {
         let one_way = match &self.operations {
             Operations::Typed(typed) => typed.one_way.as_ref(),
             Operations::Workload(_) => None,
         };
-        self.idleness().map(|idleness| idleness.to_string()).or_else(|| one_way?.doubt())
+        self.idleness().or_else(|| one_way?.doubt())
     }
 
     /// Whether it has a scenario or a setup.

@@ -15,7 +15,7 @@ use crate::{
     harness::{
         derived::{Allowance, Assessment, Caller, DerivedCalls, DerivedLoad, Hints, Outcomes, ReadParameter},
         nemesis::{FaultKind, Nemesis},
-        record::Run,
+        record::{Diagnostic, DiagnosticKind, Run},
         workload::{Generator, GeneratorContext},
     },
 };
@@ -225,14 +225,14 @@ impl TestDefinition {
 
     /// Completes a run's list of what no longer fits in the test's saved schedule.
     pub(super) fn report_misfits(&self, run: &mut Run) {
-        let of_links = std::mem::take(&mut run.derived.misfits);
+        let is_misfit = |note: &mut Diagnostic| note.kind == DiagnosticKind::OutdatedSchedule;
+        let of_links: Vec<String> = run.remarks.extract_if(.., is_misfit).map(|it| it.text).collect();
         let (Some(load), Some(schedule)) = (self.derived_load(), &self.config.schedule) else { return };
 
         for misfit in load.misfits(schedule).into_iter().chain(of_links) {
             let text =
                 format!("the schedule no longer fits the node: {misfit}. Edit the schedule, or search again");
-            run.warnings.push(text.clone());
-            run.derived.misfits.push(text);
+            run.warn([Diagnostic::new(DiagnosticKind::OutdatedSchedule, text)]);
         }
     }
 

@@ -13,11 +13,12 @@ use super::{
 use crate::{
     harness::{
         derived::{FailingSeries, GuidedSearch, Interruption, Outcomes, Subject},
+        detectors::durable_timers::TimerFindings,
         nemesis::{FaultKind, Nemesis},
         node::NodeStart,
         panics::without_messages,
         properties::When,
-        record::{Run, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
     timed::strategy::PLAIN,
 };
@@ -63,13 +64,16 @@ impl TestDefinition {
     ) -> Option<Report> {
         let (evidence, handlers) = (self.new_evidence(), NodeHandlers::default());
 
+        let mut timers = TimerFindings::default();
+        timers.add_run(run);
+
         let report = self.with_subject(evidence.as_ref(), &handlers, |subject| {
             let mut search = GuidedSearch::new(subject, self.seeds.start);
             let result = search.run(self.guided_steps(searched.runs), is_late, outcomes);
 
             searched.coverage.guided_steps = Some(search.steps());
             searched.coverage.guided_early_ends = search.early_ends.clone();
-            run.timers.add(&subject.timers.borrow());
+            timers.add(&subject.timers.borrow());
             outcomes.add_timers(&subject.timers.borrow());
 
             let Err(Interruption::Failure(failing)) = result else { return None };
@@ -79,7 +83,7 @@ impl TestDefinition {
                     "the guided phase has ended at a failure that no simulated run repeats, perhaps since it needs exact times: {}",
                     failing.text
                 );
-                run.warn([Warning { text, kind: WarningKind::Gap }]);
+                run.warn([Diagnostic::new(DiagnosticKind::Gap, text)]);
             }
             report
         });
@@ -88,8 +92,7 @@ impl TestDefinition {
         searched.coverage.add_handlers(&handlers);
         outcomes.add_evidence(&evidence?.evidence.take(), &handlers, self.seeds.start);
 
-        run.retain_warnings(|warning| warning.kind != WarningKind::Timer);
-        run.warn_of_timers();
+        timers.write_to(run);
         report
     }
 

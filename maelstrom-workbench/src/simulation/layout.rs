@@ -17,7 +17,7 @@ use crate::{
     },
     harness::{
         nemesis::FaultKind,
-        record::{Run, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
 };
 
@@ -173,7 +173,7 @@ impl TestDefinition {
 
     /// Returns a warning if the test declares versions or spare nodes, and has nothing that uses them. A nemesis that
     /// has no effect warns by itself.
-    pub(super) fn unused_declarations(&self, run: &Run) -> Vec<Warning> {
+    pub(super) fn unused_declarations(&self, run: &Run) -> Vec<Diagnostic> {
         let has_versions = self.roles.iter().any(|role| role.versions.len() > 1);
         let has_spares = self.roles.iter().any(|role| role.spares > 0);
         let declarations = [
@@ -201,10 +201,7 @@ impl TestDefinition {
             .into_iter()
             .filter(move |(is_declared, change, _)| *is_declared && !can_happen(*change));
         unused
-            .map(|(.., text)| Warning {
-                text: format!("{text}{of_scenario}"),
-                kind: WarningKind::UnusedChange,
-            })
+            .map(|(.., text)| Diagnostic::new(DiagnosticKind::UnusedChange, format!("{text}{of_scenario}")))
             .collect()
     }
 

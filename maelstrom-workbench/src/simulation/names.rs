@@ -9,7 +9,7 @@ use maelstrom::driver_api::Messages;
 
 use super::{Operations, TestDefinition};
 use crate::{
-    harness::record::{ProblemKind, Run},
+    harness::record::{DiagnosticKind, Run},
     model_check::Exploration,
 };
 
@@ -54,7 +54,7 @@ impl Lookups {
     /// Returns a warning for each name that was never found, unless a problem has cut the run short.
     pub(super) fn warnings(&self, run: Option<&Run>) -> Vec<String> {
         let mut problems = run.iter().flat_map(|run| &run.problems);
-        if !problems.all(|problem| matches!(problem.kind, ProblemKind::Liveness(_))) {
+        if !problems.all(|problem| matches!(problem.kind, DiagnosticKind::Liveness(_))) {
             return Vec::new();
         }
 

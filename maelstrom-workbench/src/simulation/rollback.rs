@@ -14,7 +14,7 @@ use crate::{
     harness::{
         checker::Verdict,
         nemesis::{Fault, FaultKind},
-        record::{Run, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, Run},
         schedule::Scheduled,
     },
     timed::config::ClusterOptions,
@@ -45,9 +45,10 @@ impl TestDefinition {
         &self,
         run: &Run,
         config: &ClusterOptions,
-    ) -> Option<(ClusterOptions, Warning)> {
+    ) -> Option<(ClusterOptions, Diagnostic)> {
         let has_rolled_back = run.faults.changes.iter().any(|event| event.change == NodeChange::Downgrade);
-        let is_optional = self.has_preset_fault(DOWNGRADES) && run.derived.has_one_way_change;
+        let is_optional =
+            self.has_preset_fault(DOWNGRADES) && run.warning(DiagnosticKind::OneWayChange).is_some();
         if !is_optional || !has_rolled_back || run.verdict() == Verdict::Valid {
             return None;
         }
@@ -69,6 +70,6 @@ impl TestDefinition {
         if let Some(schedule) = &mut config.schedule {
             Arc::make_mut(schedule).steps.retain(|step| !is_rollback(&step.action));
         }
-        Some((config, Warning { text: ONE_WAY_UPGRADE.to_owned(), kind: WarningKind::Gap }))
+        Some((config, Diagnostic::new(DiagnosticKind::Gap, ONE_WAY_UPGRADE.to_owned())))
     }
 }

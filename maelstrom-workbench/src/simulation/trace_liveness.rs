@@ -3,11 +3,9 @@
 //! A trace has any few operations of a load, or none, and need not have an upgrade. "A seat is sold" then fails for a
 //! correct node, too. The empty trace tells such a property from one like "all nodes agree".
 
-use std::sync::Arc;
-
 use super::{TestDefinition, node_states::DeclaredRule};
 use crate::{
-    harness::{properties::When, record::ProblemKind},
+    harness::{properties::When, record::DiagnosticKind},
     model_check::{self, Exploration, FailingOrder, trace::Trace},
     timed::transcript::Transcriber,
 };
@@ -17,7 +15,7 @@ impl TestDefinition {
     pub(super) fn with_fair_liveness(&self, check: &dyn Fn(&Self) -> Exploration) -> Exploration {
         let result = check(self);
         let Some(failure) = &result.failure else { return result };
-        let Some(ProblemKind::Liveness(name)) = failure.run.problems.first().map(|it| &it.kind) else {
+        let Some(DiagnosticKind::Liveness(name)) = failure.run.problems.first().map(|it| &it.kind) else {
             return result;
         };
 
@@ -29,20 +27,20 @@ impl TestDefinition {
         }
 
         let mut others = self.clone();
-        others.properties.retain(|property| property.when != When::Eventually || property.name != *name);
+        others.properties.retain(|property| property.when != When::Eventually || *property.name != **name);
         others.with_fair_liveness(check).without_liveness_property(name)
     }
 
     /// Whether this property alone fails without the steps of a counterexample. Replicas never need an operation to converge.
-    fn fails_empty_trace(mut self, name: &Arc<str>, failure: &FailingOrder) -> bool {
+    fn fails_empty_trace(mut self, name: &str, failure: &FailingOrder) -> bool {
         self.properties
-            .retain(|property| property.name == *name && matches!(property.rule, DeclaredRule::Holds(_)));
+            .retain(|property| *property.name == *name && matches!(property.rule, DeclaredRule::Holds(_)));
 
         let Trace { settings, version, .. } = failure.trace();
         let empty = Trace { settings, version, ..Trace::default() };
         let setup = |bounds| self.setup_of_trace(&empty, bounds, &mut Transcriber::default());
 
         let failure = model_check::replay(&setup, &empty).result.failure;
-        failure.is_some_and(|failure| failure.run.has_problem(&ProblemKind::Liveness(Arc::clone(name))))
+        failure.is_some_and(|failure| failure.run.has_problem(&DiagnosticKind::Liveness(name.to_owned())))
     }
 }

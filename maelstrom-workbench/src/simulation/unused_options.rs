@@ -5,7 +5,7 @@ use maelstrom_check::WORKLOAD_CHECKERS;
 use super::{Operations, TestDefinition};
 use crate::{
     base::options::{Mode, Need, OPTIONS, TestOption, Use},
-    harness::record::Warning,
+    harness::record::Diagnostic,
 };
 
 /// The workloads of Maelstrom that have consistency models begin so. A user's own checker may read them, too.
@@ -30,13 +30,13 @@ impl TestDefinition {
     }
 
     /// Returns the warnings of a test that runs its seeds, but has options of a search.
-    pub(super) fn unused_options_of_search(&self) -> impl Iterator<Item = Warning> {
+    pub(super) fn unused_options_of_search(&self) -> impl Iterator<Item = Diagnostic> {
         self.ignored_options(Mode::Run)
-            .map(|method| Warning::remark(format!("`{method}` has no effect on `run`: it is for `find`")))
+            .map(|method| Diagnostic::remark(format!("`{method}` has no effect on `run`: it is for `find`")))
     }
 
     /// Returns a warning for each option that the test, or one of its faults, has no use for.
-    pub(super) fn unused_options(&self) -> impl Iterator<Item = Warning> {
+    pub(super) fn unused_options(&self) -> impl Iterator<Item = Diagnostic> {
         let of_test = self.given.iter().filter_map(|(method, option)| {
             Some(format!("`{method}` has no effect: {}", self.lack(option.need?)?))
         });
@@ -44,7 +44,7 @@ impl TestDefinition {
             fault.unused_options().map(move |name| format!("`{name}` has no effect on the fault `{fault}`"))
         });
 
-        of_test.chain(of_faults).map(Warning::remark)
+        of_test.chain(of_faults).map(Diagnostic::remark)
     }
 
     /// Says why the test does not meet a need, if it does not.

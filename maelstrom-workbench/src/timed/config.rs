@@ -14,7 +14,7 @@ use crate::{
         network::{Latency, topology::Topology},
         observer::RunObserver,
         properties::QuietTime,
-        recovery::RECOVERY_TIME,
+        recovery::{MAX_HOPS_OF_REPLY, RECOVERY_TIME},
         schedule::Schedule,
         tolerance::Tolerance,
         workload::Workload,
@@ -376,6 +376,13 @@ impl ClusterOptions {
     pub(crate) fn time_to_recover(&self) -> Duration {
         let to_hear_silence = self.silent_within.unwrap_or_default().saturating_mul(2);
         self.recovery_time.unwrap_or(RECOVERY_TIME.max(to_hear_silence))
+    }
+
+    /// Returns how long a request may stay without a reply in a run without faults. A short run can end during the first
+    /// election, or while replies are in flight.
+    pub(crate) fn time_for_silence(&self) -> Duration {
+        let hops = self.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
+        self.time_to_recover().max(RECOVERY_TIME).saturating_add(hops)
     }
 
     /// The part of a recovery in which nodes have to be silent, if they have to.

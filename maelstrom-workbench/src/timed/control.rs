@@ -12,7 +12,7 @@ use std::{
 use super::config::ClusterOptions;
 use crate::harness::{
     nemesis::{Fault, NodeChange},
-    record::{Problem, ProblemKind, Run},
+    record::{Diagnostic, DiagnosticKind, Run},
     schedule::{Schedule, Scheduled, Step},
 };
 
@@ -26,7 +26,7 @@ pub(crate) struct ControlRuns<'r> {
     /// Returns `None` if no run can be made.
     rerun: &'r mut dyn FnMut(ClusterOptions) -> Option<Run>,
     /// When the runs without a load have failed, by their problem and their end.
-    idle_failures: BTreeMap<(ProblemKind, Duration), Option<Duration>>,
+    idle_failures: BTreeMap<(DiagnosticKind, Duration), Option<Duration>>,
 }
 
 impl<'r> ControlRuns<'r> {
@@ -39,9 +39,9 @@ impl<'r> ControlRuns<'r> {
     }
 
     /// Whether correct nodes may have this problem if they get fewer operations than in the run.
-    pub(crate) fn needs_load(&mut self, problem: &Problem) -> bool {
+    pub(crate) fn needs_load(&mut self, problem: &Diagnostic) -> bool {
         let kind = &problem.kind;
-        if !kind.is_lack_of_progress() && !matches!(kind, ProblemKind::Property(_)) {
+        if !kind.is_lack_of_progress() && !matches!(kind, DiagnosticKind::Property(_)) {
             return false;
         }
         let Some(idle_failure) = self.run_idle(kind, &self.run.schedule) else { return false };
@@ -53,7 +53,12 @@ impl<'r> ControlRuns<'r> {
     }
 
     /// Whether a `varied` schedule may have this problem only because it lacks the load of the test, which is `own_load`.
-    pub(crate) fn lacks_load(&mut self, kind: &ProblemKind, varied: &Schedule, own_load: &Schedule) -> bool {
+    pub(crate) fn lacks_load(
+        &mut self,
+        kind: &DiagnosticKind,
+        varied: &Schedule,
+        own_load: &Schedule,
+    ) -> bool {
         let own_load = Schedule { end: Some(self.config.time_limit), ..without_faults(own_load) };
         if own_load.steps.is_empty() || self.run_idle(kind, varied).is_none() {
             return false;
@@ -69,21 +74,26 @@ impl<'r> ControlRuns<'r> {
     }
 
     /// Whether the problem is gone if the nodes get as much time as the test's own rate would have given them.
-    pub(crate) fn is_backlog(&mut self, kind: &ProblemKind) -> bool {
+    pub(crate) fn is_backlog(&mut self, kind: &DiagnosticKind) -> bool {
         let varied = &self.run.schedule;
         let rest =
             Schedule { end: Some(self.config.tolerance().load.time_for(varied)), ..Schedule::default() };
 
-        matches!(kind, ProblemKind::Liveness(_) | ProblemKind::Traffic)
+        matches!(kind, DiagnosticKind::Liveness(_) | DiagnosticKind::Traffic)
             && self.run_in_turn(kind, varied, &rest).is_none()
     }
 
     /// Whether a schedule with fewer operations has the problem too, and not just because it lacks them.
-    pub(crate) fn still_fails(&mut self, kind: &ProblemKind, fewer: &Schedule, own_load: &Schedule) -> bool {
+    pub(crate) fn still_fails(
+        &mut self,
+        kind: &DiagnosticKind,
+        fewer: &Schedule,
+        own_load: &Schedule,
+    ) -> bool {
         self.time_of_failure(kind, fewer.clone()).is_some() && !self.lacks_load(kind, fewer, own_load)
     }
 
-    fn run_idle(&mut self, kind: &ProblemKind, failing: &Schedule) -> Option<Duration> {
+    fn run_idle(&mut self, kind: &DiagnosticKind, failing: &Schedule) -> Option<Duration> {
         // Progress that needs no load needs no main phase either.
         let end = if kind.is_lack_of_progress() { Duration::ZERO } else { failing.length() + MARGIN };
 
@@ -97,12 +107,17 @@ impl<'r> ControlRuns<'r> {
         failure
     }
 
-    fn run_load_only(&mut self, kind: &ProblemKind, failing: &Schedule) -> Option<Duration> {
+    fn run_load_only(&mut self, kind: &DiagnosticKind, failing: &Schedule) -> Option<Duration> {
         self.time_of_failure(kind, without_faults(failing))
     }
 
     /// Runs two schedules, with a recovery between them.
-    fn run_in_turn(&mut self, kind: &ProblemKind, first: &Schedule, second: &Schedule) -> Option<Duration> {
+    fn run_in_turn(
+        &mut self,
+        kind: &DiagnosticKind,
+        first: &Schedule,
+        second: &Schedule,
+    ) -> Option<Duration> {
         let mut steps = with_faults_ended(first).steps;
         let start = first.length() + self.config.time_to_recover();
         steps.extend(second.steps.iter().map(|step| Step { time: start + step.time, ..step.clone() }));
@@ -112,7 +127,7 @@ impl<'r> ControlRuns<'r> {
     }
 
     /// Runs a schedule in the cluster of the failing run.
-    fn time_of_failure(&mut self, kind: &ProblemKind, schedule: Schedule) -> Option<Duration> {
+    fn time_of_failure(&mut self, kind: &DiagnosticKind, schedule: Schedule) -> Option<Duration> {
         let Schedule { seed, concurrency, ref nodes, .. } = self.run.schedule;
         // A property may wait for the final jumps, as it waits for the recovery.
         let final_jumps = self.run.schedule.final_jumps.clone();
@@ -169,7 +184,7 @@ mod tests {
 
         let mut controls = ControlRuns::new(&run, &config, rerun);
         for name in ["sold", "done", "sold"] {
-            controls.run_idle(&ProblemKind::Liveness(name.into()), &run.schedule);
+            controls.run_idle(&DiagnosticKind::Liveness(name.into()), &run.schedule);
         }
         assert_eq!(reruns, 2);
     }

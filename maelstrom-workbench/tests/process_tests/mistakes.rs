@@ -8,7 +8,7 @@ use std::{
 
 use expect_test::expect;
 use maelstrom_workbench::{
-    __private::WarningKind,
+    __private::DiagnosticKind,
     OperationErrors, RunObserver,
     cluster::ClusterOptions,
     journal::{Event, EventKind},
@@ -119,7 +119,7 @@ pub(crate) fn a_wait_for_a_processor_is_no_mistake_in_the_handshake_and_hides_no
 
     assert!(!in_init.run.set_up_failed, "{:?}", problems(in_init));
     assert!(!in_topology.run.set_up_failed, "{:?}", problems(in_topology));
-    assert!(in_topology.run.warning(WarningKind::LateSetUp).is_some(), "{:?}", in_topology.run.warnings);
+    assert!(in_topology.run.warning(DiagnosticKind::LateSetUp).is_some(), "{:?}", in_topology.run.warnings);
 
     // A workbench that is seconds late can read the reply before it looks at the time.
     let was_late =
@@ -145,7 +145,7 @@ pub(crate) fn a_crash_at_the_start_is_not_blamed_on_a_busy_machine() {
         let observer = Some(Arc::new(StallsAtStart(Once::new())) as _);
         let outcome = run_on(ClusterOptions { observer, ..options(1) }, mistake, "init");
 
-        outcome.run.warning(WarningKind::FellBehind).is_some()
+        outcome.run.warning(DiagnosticKind::FellBehind).is_some()
     };
     assert_eq!(side_by_side(&["misses a file", "keeps the type", "none"], fell_behind), [false, true, true]);
 }
@@ -154,7 +154,7 @@ pub(crate) fn nodes_that_compute_at_their_start_do_not_use_up_its_time() {
     let outcome = run_on(options(2), "computes", "init");
 
     assert!(!outcome.run.set_up_failed, "{:?}", problems(&outcome));
-    assert!(outcome.run.warning(WarningKind::LateInit).is_some(), "{:?}", outcome.run.warnings);
+    assert!(outcome.run.warning(DiagnosticKind::LateInit).is_some(), "{:?}", outcome.run.warnings);
 }
 
 pub(crate) fn a_wait_for_a_processor_is_no_mistake_at_a_restart() {

@@ -3,7 +3,7 @@
 use std::env;
 
 use maelstrom_workbench::{
-    __private::WarningKind,
+    __private::DiagnosticKind,
     checker::Verdict,
     cluster::ClusterOptions,
     nemesis::Nemesis,
@@ -60,7 +60,7 @@ pub(crate) fn a_node_can_wait_for_another_that_gets_no_processor() {
 
     assert_eq!(problems(&outcome), [""; 0]);
     assert!(outcome.run.history_start > ms(13_000));
-    assert!(outcome.run.warning(WarningKind::LateInit).is_some());
+    assert!(outcome.run.warning(DiagnosticKind::LateInit).is_some());
 }
 
 pub(crate) fn requests_wait_for_a_restarted_node() {

@@ -5,7 +5,7 @@ mod simulated;
 
 use std::io;
 
-use maelstrom_workbench::{__private::ReasonKind, Run, process};
+use maelstrom_workbench::{__private::DiagnosticKind, Run, Severity, process};
 
 pub(super) use self::simulated::is_correct_with_patience;
 use super::{definitions::Challenge, first_reason, judgement::Judgement};
@@ -21,7 +21,7 @@ pub(super) struct FurtherRuns {
     pub(super) valid: u64,
     pub(super) unknown: u64,
     /// Why those runs have no verdict: the kind of each cause, and its text.
-    causes: Vec<(ReasonKind, String)>,
+    causes: Vec<(DiagnosticKind, String)>,
     /// The run that is stored, of those that had no verdict at first. It is best if its node was silent.
     pub(super) doubtful: Option<(Judgement, FailingRun)>,
     /// The runs that had no verdict at first, and were correct with more time.
@@ -73,14 +73,19 @@ impl FurtherRuns {
 
     /// Returns why most of the runs without a verdict have none.
     pub(super) fn commonest_cause(&self) -> Option<&str> {
-        let count = |kind: &ReasonKind| self.causes.iter().filter(|(other, _)| other == kind).count();
+        let count = |kind: &DiagnosticKind| self.causes.iter().filter(|(other, _)| other == kind).count();
 
         self.causes.iter().max_by_key(|(kind, _)| count(kind)).map(|(_, text)| text.as_str())
     }
 
     fn add_unknown(&mut self, run: &Run) {
         self.unknown += 1;
-        self.causes.extend(ReasonKind::of(run).map(|kind| (kind, first_reason(run))));
+        self.causes.extend(
+            run.diagnostics()
+                .next()
+                .filter(|it| it.severity >= Severity::Unknown)
+                .map(|it| (it.kind, first_reason(run))),
+        );
     }
 
     /// Notes a run that has had a second chance for this judgement, and has not failed again.

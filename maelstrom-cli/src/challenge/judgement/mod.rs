@@ -6,7 +6,7 @@
 
 use maelstrom_check::__private::Cause;
 use maelstrom_workbench::{
-    __private::{WarningKind, rule},
+    __private::{DiagnosticKind, rule},
     Run,
     checker::Verdict,
 };
@@ -140,7 +140,7 @@ fn has_hanging_node(run: &Run) -> bool {
 }
 
 pub(super) fn fell_behind(run: &Run) -> bool {
-    run.warning(WarningKind::FellBehind).is_some()
+    run.warning(DiagnosticKind::FellBehind).is_some()
 }
 
 /// Returns the test of a further run.

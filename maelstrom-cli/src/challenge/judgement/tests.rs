@@ -1,6 +1,6 @@
 //! The rules for slowness, on recorded runs.
 
-use maelstrom_workbench::{__private::Warning, checker::Options, history::History};
+use maelstrom_workbench::{Diagnostic, checker::Options, history::History};
 
 use super::{Judgement::*, *};
 
@@ -31,7 +31,7 @@ fn with_final_read(workload: &str, write: &str, value: &str) -> Run {
 }
 
 fn behind_at_first(mut run: Run) -> Run {
-    run.warn([Warning { text: String::new(), kind: WarningKind::FellBehind }]);
+    run.warn([Diagnostic::new(DiagnosticKind::FellBehind, String::new())]);
     run
 }
 

@@ -109,7 +109,7 @@ fn run(
         if run.verdict() != Verdict::Invalid {
             return Ok(None);
         }
-        run.warnings.push("the sweep ended during this run, which may be cut off".to_owned());
+        run.remark(["the sweep ended during this run, which may be cut off".to_owned()]);
     }
 
     let mut stored = None;

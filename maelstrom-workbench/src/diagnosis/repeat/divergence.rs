@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt, io, time::Duration};
 use crate::{
     harness::{
         checker::format::count,
-        record::{HistoryClock, Problem, ProblemKind, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, HistoryClock, Severity},
     },
     timed::transcript::{Actor, Description, Digest, Finding, MAX_STEPS},
 };
@@ -162,10 +162,10 @@ impl Divergence {
 
     /// The inverse of [`to_problem`](Self::to_problem).
     pub(crate) fn of_problem(
-        Problem { time, kind, text, .. }: &Problem,
+        Diagnostic { time, kind, text, .. }: &Diagnostic,
         clock: HistoryClock,
     ) -> Option<Self> {
-        (*kind == ProblemKind::DoesNotRepeat).then(|| Self {
+        (*kind == DiagnosticKind::DoesNotRepeat).then(|| Self {
             time: *time,
             clock,
             text: Text::Whole(text.clone()),
@@ -173,8 +173,8 @@ impl Divergence {
     }
 
     /// Returns it as a reason for which a run is invalid.
-    pub(crate) fn to_problem(&self) -> Problem {
-        let opening = Warning::DOES_NOT_REPEAT;
+    pub(crate) fn to_problem(&self) -> Diagnostic {
+        let opening = Diagnostic::DOES_NOT_REPEAT;
         let text = match &self.text {
             Text::Seed(details) => format!("{opening}two runs with this seed differ, {details}"),
             Text::ShrunkRun(details) => {
@@ -183,11 +183,11 @@ impl Divergence {
             Text::Whole(text) => text.clone(),
         };
 
-        Problem::new(self.time, ProblemKind::DoesNotRepeat, text)
+        Diagnostic::new(DiagnosticKind::DoesNotRepeat, text).at(self.time)
     }
 
-    pub(crate) fn to_warning(&self) -> Warning {
-        Warning { text: self.to_string(), kind: WarningKind::DoesNotRepeat }
+    pub(crate) fn to_warning(&self) -> Diagnostic {
+        Diagnostic::new(DiagnosticKind::DoesNotRepeat, self.to_string()).with_severity(Severity::Warning)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::{
     Value,
     harness::{
         checker::{CheckResult, Evidence},
-        record::{ProblemKind, Run, shows_failure},
+        record::{DiagnosticKind, Run, shows_failure},
     },
 };
 
@@ -19,7 +19,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Failure {
     /// The verdict names the `first`.
-    Problems { first: ProblemKind, kinds: BTreeSet<ProblemKind> },
+    Problems { first: DiagnosticKind, kinds: BTreeSet<DiagnosticKind> },
     /// The checker with this name finds these kinds of errors. The verdict names the one that it has `explained`.
     Checker { name: String, explained: Option<String>, kinds: BTreeSet<String> },
 }
@@ -55,7 +55,7 @@ impl Failure {
     pub(crate) fn is_alone_in(&self, run: &Run) -> bool {
         match self {
             Self::Problems { first, kinds } => {
-                let mut liveness = kinds.iter().filter(|kind| matches!(kind, ProblemKind::Liveness(_)));
+                let mut liveness = kinds.iter().filter(|kind| matches!(kind, DiagnosticKind::Liveness(_)));
 
                 run.has_problem(first)
                     && run.problems.iter().all(|problem| kinds.contains(&problem.kind))

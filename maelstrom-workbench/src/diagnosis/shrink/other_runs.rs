@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{Effort, Failure, Found, Shrinker, smaller_schedules::size};
 use crate::{
     diagnosis::progress::is_past,
-    harness::record::{ProblemKind, Run},
+    harness::record::{DiagnosticKind, Run},
     timed::config::ClusterOptions,
 };
 
@@ -110,7 +110,7 @@ impl Shrinker<'_> {
                 config.rate = config.rate.min(rate);
             }
             // A short run would be mostly recovery, which an invariant does not need. Its replays have the whole recovery.
-            if matches!(first, ProblemKind::Property(_)) && config.silent_within.is_none() {
+            if matches!(first, DiagnosticKind::Property(_)) && config.silent_within.is_none() {
                 config.recovery_time = Some(config.time_to_recover().min(config.time_limit / 4));
             }
         }

@@ -10,7 +10,7 @@ use crate::{
     base::layout::Layout,
     harness::{
         nemesis::Fault,
-        record::{ProblemKind, Run},
+        record::{DiagnosticKind, Run},
         schedule::{Schedule, Scheduled, Step},
         tolerance::{Strain, Tolerance},
     },
@@ -42,8 +42,8 @@ impl Scope {
     ) -> Self {
         let mut kinds = original.problems.iter().map(|problem| &problem.kind);
         let is_of_property =
-            |kind: &ProblemKind| matches!(kind, ProblemKind::Property(_) | ProblemKind::Liveness(_));
-        let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
+            |kind: &DiagnosticKind| matches!(kind, DiagnosticKind::Property(_) | DiagnosticKind::Liveness(_));
+        let lacks_progress = kinds.clone().any(DiagnosticKind::is_lack_of_progress);
 
         let mut controls = ControlRuns::new(original, config, &mut rerun);
         let keeps_load = match &original.problems[..] {

@@ -15,8 +15,9 @@ use crate::{
     Value,
     base::history::{History, Kind, OperationError, is_transient, without_numbers},
     harness::{
+        detectors::durable_timers::TimerFindings,
         handler_coverage::HandlerCoverage,
-        record::{Run, TimerFindings},
+        record::{DiagnosticKind, Run},
     },
 };
 
@@ -56,8 +57,9 @@ impl Outcomes {
         self.runs += 1;
         self.add_history(&run.history, load);
         self.add_evidence(&run.derived.evidence, &run.derived.handlers, run.seed);
-        self.add_timers(&run.timers);
-        self.misfits.extend(run.derived.misfits.iter().cloned());
+        self.timers.add_run(run);
+        let misfits = run.typed_warnings().filter(|it| it.kind == DiagnosticKind::OutdatedSchedule);
+        self.misfits.extend(misfits.map(|it| it.text.clone()));
 
         let facts = &run.derived.evidence.facts;
 

@@ -7,7 +7,7 @@ use crate::{
     base::layout::NodeChange,
     harness::{
         checker::format,
-        record::{HistoryClock, ProblemKind},
+        record::{DiagnosticKind, HistoryClock},
     },
 };
 
@@ -98,15 +98,17 @@ impl NodeFault {
 }
 
 impl PropertyViolation {
-    pub(crate) fn kind(&self) -> ProblemKind {
+    pub(crate) fn kind(&self) -> DiagnosticKind {
         let name = Arc::clone(&self.name);
 
         match self.kind {
             ViolationKind::Liveness { .. }
             | ViolationKind::Divergence(_)
-            | ViolationKind::Panic { when: When::Eventually, .. } => ProblemKind::Liveness(name),
-            ViolationKind::Traffic(_) => ProblemKind::Traffic,
-            _ => ProblemKind::Property(name),
+            | ViolationKind::Panic { when: When::Eventually, .. } => {
+                DiagnosticKind::Liveness(name.to_string())
+            }
+            ViolationKind::Traffic(_) => DiagnosticKind::Traffic,
+            _ => DiagnosticKind::Property(name.to_string()),
         }
     }
 

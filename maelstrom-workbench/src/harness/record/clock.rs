@@ -7,7 +7,7 @@
 
 use std::{fmt, time::Duration};
 
-use super::{Problem, Reason};
+use super::{Diagnostic, Reason};
 
 /// The clock of a history. The default is that of one which begins with its run, or never.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -33,13 +33,13 @@ impl HistoryClock {
     }
 
     /// Returns a problem of the run as a reason, with its time by this clock.
-    pub(crate) fn reason(self, problem: &Problem) -> Reason {
+    pub(crate) fn reason(self, problem: &Diagnostic) -> Reason {
         Reason::Problem(match self.read(problem.time) {
-            HistoryTime::At(time) => Problem { time, ..problem.clone() },
+            HistoryTime::At(time) => Diagnostic { time, ..problem.clone() },
             // The time of a reason can't be negative, so its text counts back from zero.
             early @ HistoryTime::StartUp(_) => {
                 let (headline, details) = problem.headline_and_details();
-                Problem {
+                Diagnostic {
                     time: Duration::ZERO,
                     text: format!("{headline}, {early}{details}"),
                     ..problem.clone()

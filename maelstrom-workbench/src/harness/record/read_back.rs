@@ -1,39 +1,36 @@
-//! The facts of a stored run, from its history and its texts.
+//! Restores the facts of a stored run.
 //!
-//! Files have faults only as entries of the history, and problems and warnings as sentences. Nothing else reads those: a run
-//! that is made here has its facts as types from the beginning.
+//! Files have faults only as entries of the history. Folders of earlier releases also lack the kinds of diagnostics, which
+//! are then inferred from their texts. A run that is made here has its facts as types from the beginning.
 
 use maelstrom::driver_api::dropped::LOST_ACKNOWLEDGEMENT;
 
-use super::{Gist, Limit, ProblemKind, Reason, Run, TRAFFIC_STOPS, Warning, WarningKind};
+use super::{Diagnostic, DiagnosticKind, Limit, Reason, Run, TRAFFIC_STOPS};
 use crate::{
     Difference, Quirk, Value,
-    base::history::{History, Operation, Process},
+    base::history::{History, Operation, Process, without_numbers},
     harness::nemesis::{
         Fault, FaultKind, FaultLog, FaultWindows, MessageEvent, MessageFault, NodeChange, NodeEvent, TimeJump,
     },
 };
 
 impl Run {
-    /// Restores the faults, and the kinds of problems and warnings of a run that was stored.
+    /// Restores the faults, and infers the kinds of the problems that were stored without one.
     #[must_use]
     pub(crate) fn read_back(mut self) -> Self {
         self.faults = FaultLog::read_back(&self.history, &self.schedule.nodes);
 
-        for problem in &mut self.problems {
-            problem.kind = ProblemKind::read_back(&problem.text);
+        for problem in self.problems.iter_mut().filter(|it| matches!(it.kind, DiagnosticKind::Untyped(_))) {
+            problem.kind = DiagnosticKind::of_stored_problem(&problem.text);
 
-            let is_untyped = matches!(problem.kind, ProblemKind::Untyped(_));
+            let is_untyped = matches!(problem.kind, DiagnosticKind::Untyped(_));
             let named = first_named(&self.schedule.nodes, problem.headline_and_details().0);
             problem.failed_node = named.filter(|_| is_untyped).cloned();
         }
-
-        let kind_of = |text: &String| (text.clone(), WarningKind::read_back(text));
-        self.warning_kinds = self.warnings.iter().map(kind_of).collect();
         self
     }
 
-    /// Restores the kinds of the reasons that were stored with this run. Files call all sentences findings.
+    /// Restores the kinds of the reasons in a folder that was stored without kinds, and so calls all sentences findings.
     #[doc(hidden)]
     pub fn read_back_reasons(&self, reasons: Vec<Reason>) -> Vec<Reason> {
         let changes: Vec<String> = self.faults.changes.iter().map(ToString::to_string).collect();
@@ -115,9 +112,9 @@ fn first_named<'n>(names: &'n [String], text: &str) -> Option<&'n String> {
     found.min_by_key(|(at, _)| *at).map(|(_, name)| name)
 }
 
-impl ProblemKind {
-    pub(crate) fn read_back(text: &str) -> Self {
-        if text.starts_with(Warning::DOES_NOT_REPEAT) {
+impl DiagnosticKind {
+    fn of_stored_problem(text: &str) -> Self {
+        if text.starts_with(Diagnostic::DOES_NOT_REPEAT) {
             Self::DoesNotRepeat
         } else if text.starts_with(&format!("the liveness property \"{TRAFFIC_STOPS}\" does not hold:")) {
             Self::Traffic
@@ -128,22 +125,20 @@ impl ProblemKind {
         } else if text.ends_with(Limit::DISK) {
             Self::Limit(Limit::Disk)
         } else {
-            Self::Untyped(Gist::of(text))
+            Self::Untyped(without_numbers(text))
         }
     }
-}
 
-impl WarningKind {
-    pub(crate) fn read_back(text: &str) -> Self {
-        if text.starts_with(Warning::DOES_NOT_REPEAT) {
+    pub(crate) fn of_stored_warning(text: &str) -> Self {
+        if text.starts_with(Diagnostic::DOES_NOT_REPEAT) {
             Self::DoesNotRepeat
-        } else if text.starts_with(Warning::FELL_BEHIND) {
+        } else if text.starts_with(Diagnostic::FELL_BEHIND) {
             Self::FellBehind
-        } else if text.starts_with(Warning::UNSEEN_ERROR) {
+        } else if text.starts_with(Diagnostic::UNSEEN_ERROR) {
             Self::UnseenError
         } else if text.starts_with(LOST_ACKNOWLEDGEMENT) {
             Self::LostAcknowledgement
-        } else if text == Warning::WITHOUT_LOAD {
+        } else if text == Diagnostic::WITHOUT_LOAD {
             Self::WithoutLoad
         } else {
             Self::Remark

@@ -6,7 +6,6 @@ use std::{
     ops::RangeInclusive,
 };
 
-use maelstrom_check::__private::Cause;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -15,7 +14,7 @@ use crate::{
         checker::format::count,
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{HistoryTime, MinorityActivity, Problem, ProblemKind, Run, minority::minorities},
+        record::{Diagnostic, HistoryTime, MinorityActivity, Run, minority::minorities},
     },
 };
 
@@ -28,14 +27,12 @@ const MAX_PROBLEMS: usize = 5;
 #[non_exhaustive]
 pub enum Reason {
     /// Something that makes a run invalid whatever its history says.
-    Problem(Problem),
+    Problem(Diagnostic),
     /// What a checker found in the history.
     Finding(String),
     /// How nodes [were changed](crate::nemesis::NodeEvent) before the failure.
-    #[serde(rename(serialize = "finding"), skip_deserializing)]
     Changes(String),
     /// Which [single messages](crate::nemesis::MessageEvent) faults hit before it.
-    #[serde(rename(serialize = "finding"), skip_deserializing)]
     SingleMessages(String),
     /// Nodes went on without a majority.
     WithoutMajority(MinorityActivity),
@@ -45,28 +42,6 @@ pub enum Reason {
     PossibleCause(PossibleCause),
     /// A fault that ended before the failure shows. What nodes have agreed on may have gone wrong then.
     EarlierFault(FaultWindows),
-}
-
-/// What the first reason of a run is about, whatever its nodes, its times and its wording. It can only be compared.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReasonKind(Source);
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Source {
-    Problem(ProblemKind),
-    Checker { name: String, cause: Option<Cause> },
-}
-
-impl ReasonKind {
-    /// Returns the kind of the first of a run's reasons, if it has any.
-    pub fn of(run: &Run) -> Option<Self> {
-        if let Some(problem) = run.problems.first() {
-            return Some(Self(Source::Problem(problem.kind.clone())));
-        }
-
-        let (name, result) = run.check_results.iter().find(|(_, result)| result.explanation().is_some())?;
-        Some(Self(Source::Checker { name: name.clone(), cause: Cause::of(result) }))
-    }
 }
 
 impl Reason {

@@ -111,9 +111,10 @@ impl Run {
             load.any(|action| matches!(action, Scheduled::Op { op, .. } if op.f == f))
         };
 
-        for (name, outcomes) in tally.by_request(|asked| is_model_idle || is_of_load(&asked.f)) {
+        let requests = tally.by_request(|asked| is_model_idle || is_of_load(&asked.f));
+        for (name, outcomes) in requests {
             if !outcomes.has_success() {
-                self.warnings.push(format!("no `{name}` succeeded, so its effect is untested"));
+                self.remark([format!("no `{name}` succeeded, so its effect is untested")]);
             }
         }
     }

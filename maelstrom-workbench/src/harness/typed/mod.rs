@@ -1,12 +1,9 @@
 //! Operations in a node's own types.
 
-mod one_way;
-
 use std::sync::Arc;
 
 use maelstrom_check::checker::{CheckResult, Options, Verdict};
 
-use self::one_way::OneWayEffects;
 use crate::{
     Value,
     base::{
@@ -15,6 +12,7 @@ use crate::{
     },
     harness::{
         checker::{ModelReplay, StartModel, check_with},
+        detectors::one_way::OneWayEffects,
         workload::{Generator, GeneratorContext, Op, RequestBody, Workload},
     },
 };

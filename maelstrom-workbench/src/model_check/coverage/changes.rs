@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt::Write as _};
 use super::Coverage;
 use crate::{
     base::layout::{NodeChange, role_of},
-    harness::{checker::format::count, unreadable::version_name},
+    harness::{checker::format::count, detectors::unreadable::version_name},
     model_check::{Setup, StateSpace},
 };
 

@@ -6,8 +6,11 @@ use maelstrom_check::__private::{Asked, Outcome, Tally};
 
 use crate::{
     base::layout::role_of,
-    harness::unreadable::version_name,
-    model_check::{Oracle, StateSpace, doubt::Doubt, ids::RosterId},
+    harness::{
+        detectors::unreadable::version_name,
+        record::{Diagnostic, DiagnosticKind},
+    },
+    model_check::{Oracle, StateSpace, ids::RosterId},
 };
 
 /// The nodes of a role that run one version, and that have all joined or all not.
@@ -19,7 +22,7 @@ struct Group {
 }
 
 /// Returns why a complete search is not valid for some kind of node, or else warnings about it.
-pub(crate) fn assess(space: &StateSpace) -> Result<Vec<String>, Doubt> {
+pub(crate) fn assess(space: &StateSpace) -> Result<Vec<String>, Diagnostic> {
     let layout = &space.setup.test.config.layout;
     if layout.versions.len() <= 1 && !layout.has_upgrades() && layout.spare_nodes.is_empty() {
         return Ok(Vec::new());
@@ -45,7 +48,10 @@ pub(crate) fn assess(space: &StateSpace) -> Result<Vec<String>, Doubt> {
         let text =
             format!("{} served no `{f}` in any trace ({})", group.name(space), outcomes.describe_error());
         if outcomes.best < Outcome::DefiniteError || serves_nothing && has_load && !group.has_joined {
-            return Err(Doubt::UnservingNodes(format!("{text}. Is it broken, or does it need `timers`?")));
+            return Err(Diagnostic::new(
+                DiagnosticKind::NeverServed,
+                format!("{text}. Is it broken, or does it need `timers`?"),
+            ));
         }
         warnings.push(text);
     }

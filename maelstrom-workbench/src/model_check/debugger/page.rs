@@ -11,7 +11,7 @@ use crate::{
     },
     harness::{
         checker::{Verdict, format::count},
-        unreadable::version_name,
+        detectors::unreadable::version_name,
     },
     model_check::{
         Action, Choice, NodeIndex,

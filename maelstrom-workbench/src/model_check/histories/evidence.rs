@@ -12,12 +12,11 @@ use crate::{
     base::history::Kind,
     harness::{
         checker::{Verdict, Warning},
-        record::Run,
+        record::{Diagnostic, DiagnosticKind, Run},
         typed::IDLE_MODEL,
     },
     model_check::{
-        Oracle, Setup,
-        doubt::Doubt,
+        Oracle, Setup, doubt,
         hashing::FastMap,
         ids::{Address, MessageId},
         messages::Messages,
@@ -102,12 +101,12 @@ impl Evidence {
     }
 
     /// Returns why a complete search without a counterexample is not valid, or else warnings about it.
-    pub(crate) fn assess(&self, setup: &Setup) -> Result<Vec<String>, Doubt> {
+    pub(crate) fn assess(&self, setup: &Setup) -> Result<Vec<String>, Diagnostic> {
         let mut warnings: Vec<String> = self.uncompared_errors.iter().cloned().collect();
 
         let inside = self.tally.sum(|asked| !setup.outside_model.iter().any(|f| **f == *asked.f));
         if inside.count == 0 && !setup.outside_model.is_empty() {
-            return Err(Doubt::MissingEvidence { reason: IDLE_MODEL.to_owned(), trace: None });
+            return Err(doubt::missing_evidence(IDLE_MODEL.to_owned(), None));
         }
 
         // Scenarios may expect some of their calls to be refused.
@@ -126,22 +125,28 @@ impl Evidence {
                     let of_requests = self.tally.by_request(|_| true).remove(f.as_str());
                     let error =
                         of_requests.unwrap_or_else(|| self.tally.sum(|asked| asked.f == f)).describe_error();
-                    return Err(Doubt::NeverServed { f, error });
+                    return Err(doubt::never_served(&f, &error));
                 }
                 _ if gap.verdict() == Verdict::Valid => warnings.push(gap.to_string()),
-                _ => return Err(Doubt::MissingEvidence { reason: gap.to_string(), trace: None }),
+                _ => return Err(doubt::missing_evidence(gap.to_string(), None)),
             }
         }
         warnings.extend(self.unobserved.as_ref().map(Warning::to_string));
         warnings.extend(self.repeats.warnings());
 
         if let Some((node, _)) = self.tally.silent_nodes().next() {
-            return Err(Doubt::SilentNode { node: node.to_owned() });
+            return Err(Diagnostic::new(
+                DiagnosticKind::SilentNode,
+                format!("{node} replied to no request in any trace"),
+            ));
         }
 
         // A checker may need a few operations to decide anything, but then it has to go on deciding.
         match self.is_any_valid.last_key_value() {
-            Some((_, false)) => Err(Doubt::NeverDecided),
+            Some((_, false)) => Err(Diagnostic::new(
+                DiagnosticKind::Undecided,
+                "the checker could not decide any of the longest histories. Does it need more `operations`?",
+            )),
             _ => Ok(warnings),
         }
     }

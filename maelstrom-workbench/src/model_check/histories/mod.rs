@@ -18,7 +18,6 @@ pub(super) use self::{
 use self::{linearizations::Linearizations, summary::Summaries};
 use super::{
     bounds::ClientPlacement,
-    doubt::Doubt,
     hashing::FastMap,
     ids::{Address, ClientIndex, HistoryId, LocalStateId, MessageId, NodeIndex},
     local_steps::{Cause, Input, LocalState, LocalSteps},
@@ -28,7 +27,14 @@ use super::{
     sessions::Sessions,
     specification::Specification,
 };
-use crate::{base::journal::message_type, harness::attempts::Ending};
+use crate::{
+    base::journal::message_type,
+    harness::{
+        attempts::Ending,
+        record::{Diagnostic, DiagnosticKind},
+    },
+    model_check::doubt,
+};
 
 /// What is kept of a history besides each client's operations.
 pub(super) enum Tracking {
@@ -368,9 +374,9 @@ impl Histories {
     }
 
     /// Returns why these histories can't be made or checked, if they can't.
-    pub(super) fn doubt(&self) -> Option<Doubt> {
+    pub(super) fn doubt(&self) -> Option<Diagnostic> {
         match &self.tracking {
-            _ if self.blocked_script.is_some() => self.blocked_script.map(Doubt::BlockedScript),
+            _ if self.blocked_script.is_some() => self.blocked_script.map(doubt::blocked_script),
             Tracking::Linearizations(model) => model.doubt.clone(),
             Tracking::Nothing | Tracking::Events(_) => None,
         }
@@ -391,7 +397,7 @@ impl Histories {
     /// Notes why the checker refuses the model, if there is one.
     pub(super) fn doubt_model(&mut self, reason: &str) {
         if let Tracking::Linearizations(model) = &mut self.tracking {
-            model.doubt.get_or_insert_with(|| Doubt::UnfitModel(reason.to_owned()));
+            model.doubt.get_or_insert_with(|| Diagnostic::new(DiagnosticKind::UnfitModel, reason));
         }
     }
 

@@ -30,7 +30,10 @@ use super::{
     messages::Messages,
     participant::{Failure, Fingerprint, Firing, Participant, PendingTimer, StepReport},
 };
-use crate::harness::{handshake::Stage, unreadable::Finding, unseen_errors::UnseenErrors};
+use crate::harness::{
+    detectors::{unreadable::Finding, unseen_errors::UnseenErrors},
+    handshake::Stage,
+};
 
 /// The number of causes of [findings](LocalSteps::findings) that are kept. Their names can contain data.
 const MAX_FINDINGS: usize = 10;

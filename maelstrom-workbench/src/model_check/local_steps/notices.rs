@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maelstrom::{driver_api::notice::Notice, engine::Output};
 
-use crate::harness::record::{TimerFindings, Warning};
+use crate::harness::{detectors::durable_timers::TimerFindings, record::Diagnostic};
 
 const UNDELAYED_TEST: &str = "more than 16 tasks wait in `until`. After a handler that stores nothing, a real node may test their \
     conditions up to a second later, and that delay is not checked: add a timed run, or wait with `until_entry`";
@@ -24,7 +24,7 @@ impl Noticed {
                 Notice::Timer(event, change) => self.timers.note_step(event, change),
                 Notice::UndelayedTest => _ = self.warnings.insert(UNDELAYED_TEST.to_owned()),
                 Notice::BrokenByLoaded(invariant) => {
-                    self.warnings.insert(Warning::broken_by_loaded(invariant));
+                    self.warnings.insert(Diagnostic::broken_by_loaded(invariant));
                 }
                 Notice::TimersEnded
                 | Notice::Data(..)

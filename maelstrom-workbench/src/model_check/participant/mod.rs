@@ -27,9 +27,9 @@ use super::hashing::{Digest, PinnedHash};
 use crate::{
     base::layout::NodeChange,
     harness::{
+        detectors::unreadable::Finding,
         handshake::{HandshakeError, Stage},
         properties::Condition,
-        unreadable::Finding,
         workload::Op,
     },
     model_check::{scripts::ScriptKind, trace::Outcome},

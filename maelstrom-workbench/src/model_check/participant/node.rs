@@ -13,11 +13,13 @@ use super::{
 use crate::{
     base::layout::NodeChange,
     harness::{
-        abandoned_data::DataOwners,
+        detectors::{
+            abandoned_data::DataOwners,
+            unreadable::{Finding, Weight},
+        },
         handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
-        unreadable::{Finding, Weight},
     },
     model_check::{
         hashing::{Digest, PinnedHash},

@@ -6,7 +6,7 @@ use maelstrom::engine::Output;
 
 use super::NodePlan;
 use crate::{
-    harness::unreadable::{Finding, Peer, Runtime, Watch},
+    harness::detectors::unreadable::{Finding, Peer, Runtime, Watch},
     model_check::hashing::{Digest, FastMap},
 };
 

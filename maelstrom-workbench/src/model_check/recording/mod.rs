@@ -151,7 +151,7 @@ impl TraceRecording {
     pub(super) fn add_violation(&mut self, violation: &Violation) {
         match violation {
             Violation::History { has_stale_answers } => {
-                self.run.warnings.extend(has_stale_answers.then(|| STALE_ANSWERS.to_owned()));
+                self.run.remark(has_stale_answers.then(|| STALE_ANSWERS.to_owned()));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
                 self.recorder().problem_of(defect.failed_node(), defect.kind(), defect.to_string());

@@ -74,7 +74,7 @@ impl TraceRecording {
 
                 let steps = count(omitted.len(), "step");
                 let remark = format!("the report leaves out {steps} in the middle of the recovery");
-                self.run.warnings.push(remark);
+                self.run.remark([remark]);
             }
         }
         times

@@ -12,7 +12,7 @@ use crate::{
     harness::{
         checker::Verdict,
         operation::malformed_reason,
-        record::{Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
     model_check::{Oracle, Setup},
 };
@@ -25,7 +25,8 @@ pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
     let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, run, Verdict::Invalid));
-    run.problems.extend(problem.map(|text| Problem::new(run.duration, ProblemKind::WrongReply, text)));
+    run.problems
+        .extend(problem.map(|text| Diagnostic::new(DiagnosticKind::WrongReply, text).at(run.duration)));
 }
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.

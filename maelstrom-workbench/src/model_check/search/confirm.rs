@@ -72,7 +72,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             commentary.add_failure(space, &mut recording, &log, &violation);
 
             let mut run = recording.into_checked_run(&space.setup);
-            run.warnings.extend(space.servers.take_warnings(true));
+            run.remark(space.servers.take_warnings(true));
 
             let mut results = run.check_results.iter().map(|(_, result)| result);
             if let Some(reason) =

@@ -12,8 +12,11 @@ use super::{
     random_walk::WalkCount,
     walker::Walker,
 };
-use crate::model_check::{
-    FailingOrder, StateSpace, doubt::Doubt, state_space::Counterexample, trace::Outcome, violation::Violation,
+use crate::{
+    harness::record::{Diagnostic, DiagnosticKind},
+    model_check::{
+        FailingOrder, StateSpace, doubt, state_space::Counterexample, trace::Outcome, violation::Violation,
+    },
 };
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
@@ -48,7 +51,7 @@ pub(super) struct Findings {
     pub(super) walked: WalkCount,
     pub(super) is_complete: bool,
     pub(super) failure: Option<FailingOrder>,
-    pub(super) doubt: Option<Doubt>,
+    pub(super) doubt: Option<Diagnostic>,
 }
 
 impl Job<'_> {
@@ -100,7 +103,8 @@ impl Job<'_> {
             let is_exhausted = is_last_round
                 && findings.walked.walks >= self.min_walks.unwrap_or_default()
                 && (walker.is_none() || has_last_walks);
-            let has_reached_limit = matches!(findings.doubt, Some(Doubt::Limit(_)));
+            let has_reached_limit =
+                findings.doubt.as_ref().is_some_and(|doubt| doubt.kind == DiagnosticKind::SearchLimit);
             let is_cut_off = states >= self.cutoff;
             if bfs.is_complete || is_exhausted || is_cut_off || has_reached_limit || space.must_stop() {
                 return findings;
@@ -129,7 +133,7 @@ impl Findings {
         self.is_complete = bfs.is_complete;
 
         let trace = bfs.lacks_evidence.take().map(|choices| trace_of(space, &choices));
-        let doubt = space.doubt_about_test().or_else(|| space.verdicts.doubt_about_evidence(trace));
+        let doubt = space.doubt_about_test().or_else(|| space.verdicts.doubt_about_evidence(trace.as_ref()));
         self.doubt = self.doubt.take().or(doubt);
     }
 
@@ -137,7 +141,9 @@ impl Findings {
     fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample, is_shortest: bool) {
         // Without the key of a call, the model's replies mean nothing.
         let is_about_history = matches!(counterexample.violation, Violation::History { .. });
-        if is_about_history && matches!(self.doubt, Some(Doubt::MissingKey { .. })) {
+        if is_about_history
+            && self.doubt.as_ref().is_some_and(|doubt| doubt.kind == DiagnosticKind::MissingKey)
+        {
             return;
         }
 
@@ -148,9 +154,8 @@ impl Findings {
             return;
         }
 
-        let is_of_model =
-            |doubt: &Doubt| matches!(doubt, Doubt::UnfitModel(_) | Doubt::UnhandledByModel { .. });
+        let is_of_model = |doubt: &Diagnostic| doubt.kind == DiagnosticKind::UnfitModel;
         self.doubt =
-            space.clients.histories.doubt().filter(is_of_model).or(Some(Doubt::Unconfirmed { reason: None }));
+            space.clients.histories.doubt().filter(is_of_model).or_else(|| Some(doubt::unconfirmed(None)));
     }
 }

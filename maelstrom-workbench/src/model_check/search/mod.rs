@@ -26,14 +26,16 @@ use self::{
 };
 use super::{
     Bounds, Exploration, Setup,
-    doubt::Doubt,
     local_steps::Merging,
     reductions::{Reductions, Refutation},
     state_space::Limits,
     watch::Watch,
 };
-use crate::base::{clock::AwakeInstant, speed::suggest_faster_build};
-use crate::{harness::panics, model_check::trace::Origin};
+use crate::{
+    base::{clock::AwakeInstant, speed::suggest_faster_build},
+    harness::{panics, record::DiagnosticKind},
+    model_check::{doubt, trace::Origin},
+};
 
 /// What is searched.
 #[derive(Clone, Copy)]
@@ -153,7 +155,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
         if pass.space.servers.needs_clocks() {
             return Err(Difference::Clocks);
         }
-        if matches!(pass.result.doubt, Some(Doubt::Unconfirmed { .. })) {
+        if pass.result.kind_of_doubt() == Some(&DiagnosticKind::Unconfirmed) {
             return Err(Difference::HiddenState);
         }
         pass = audit(pass).map_err(|HiddenState| Difference::HiddenState)?;
@@ -167,7 +169,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
             }
 
             // A wrong history is a witness all the same. An assertion may have seen what earlier runs left.
-            pass.result.doubt = Some(Doubt::Unconfirmed { reason: Some(failure.reason.clone()) });
+            pass.result.doubt = Some(doubt::unconfirmed(Some(&failure.reason)));
             pass.result.failure.take_if(|failure| !failure.run.problems.is_empty());
         }
         return Ok(pass);
@@ -180,7 +182,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     match space.servers.nodes.iter().position(|table| table.observed.has_diverged) {
         Some(_) if space.servers.merging != Merging::Never => return Err(Difference::HiddenState),
         Some(node) => {
-            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup.nodes()[node].clone() });
+            pass.result.doubt = Some(doubt::nondeterministic(&space.setup.nodes()[node]));
         }
         None => {}
     }
@@ -201,7 +203,7 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
         setup.test.config.layout.version_name(node, table.observed.hidden_version?)
     });
 
-    let reason = if pass.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
+    let reason = if pass.result.kind_of_doubt().is_some_and(DiagnosticKind::is_about_determinism) {
         return None;
     } else if merging == Merging::Never {
         let node = named(all_types);

@@ -6,15 +6,20 @@ use super::{
     Plan,
     job::{Findings, Job},
 };
-use crate::harness::properties::Reach;
-use crate::model_check::{
-    Address, Exploration, Oracle, StateSpace,
-    coverage::{Coverage, EnumeratedOperations, changes, versions},
-    doubt::Doubt,
-    local_steps::Merging,
-    reductions::Reductions,
-    state_space::Limits,
-    trace::{Origin, Outcome},
+use crate::{
+    harness::{
+        properties::Reach,
+        record::{Diagnostic, DiagnosticKind},
+    },
+    model_check::{
+        Address, Exploration, Oracle, StateSpace,
+        coverage::{Coverage, EnumeratedOperations, changes, versions},
+        doubt,
+        local_steps::Merging,
+        reductions::Reductions,
+        state_space::Limits,
+        trace::{Origin, Outcome},
+    },
 };
 
 pub(super) struct Pass<'p> {
@@ -22,7 +27,7 @@ pub(super) struct Pass<'p> {
     pub(super) space: StateSpace,
     pub(super) result: Exploration,
     /// What a complete search of one set of scripts has lacked.
-    unfinished_client: Option<Doubt>,
+    unfinished_client: Option<Diagnostic>,
     domain: EnumeratedOperations,
     /// The number of initial states.
     jobs: usize,
@@ -52,7 +57,7 @@ impl<'p> Pass<'p> {
         let Self { mut space, mut result, unfinished_client, domain, jobs, .. } = self;
 
         if result.failure.is_some() {
-            result.doubt = result.doubt.filter(Doubt::is_about_determinism);
+            result.doubt = result.doubt.filter(|doubt| doubt.kind.is_about_determinism());
             return result;
         }
 
@@ -70,8 +75,11 @@ impl<'p> Pass<'p> {
                 depth: result.depth,
                 lacks_judged_end: space.recovery.has_end_checks && !space.verdicts.has_judged_end,
             };
-            result.doubt =
-                result.doubt.or(space.verdicts.early_ends.doubt_about_traces(&reach).map(Doubt::EndedEarly));
+            result.doubt = result.doubt.or(space
+                .verdicts
+                .early_ends
+                .doubt_about_traces(&reach)
+                .map(|ended| doubt::ended_early(&ended)));
 
             result.unreached = space.properties.monitor.unreached().next().map(str::to_owned);
 
@@ -98,7 +106,7 @@ impl<'p> Pass<'p> {
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(&space.setup);
 
-        let may_have_skipped = result.doubt.as_ref().is_some_and(Doubt::is_about_determinism);
+        let may_have_skipped = result.kind_of_doubt().is_some_and(DiagnosticKind::is_about_determinism);
         let is_exhaustive = result.is_complete && !may_have_skipped;
         result.coverage = Some(Coverage::new(&space, result.scripts, result.audit, domain, is_exhaustive));
         result
@@ -170,7 +178,7 @@ impl<'p> Pass<'p> {
         result.walks += findings.walked.walks;
         result.steps_of_walks += findings.walked.steps;
 
-        let decisive = findings.doubt.clone().filter(Doubt::is_about_determinism);
+        let decisive = findings.doubt.clone().filter(|doubt| doubt.kind.is_about_determinism());
         result.doubt = decisive.or(result.doubt.take()).or(findings.doubt);
 
         result.failure = findings.failure;
@@ -196,11 +204,12 @@ impl<'p> Pass<'p> {
 
         // A sampled script may ask for what can't be served. One trace in which a scenario ends is enough.
         if matches!(space.setup.oracle, Oracle::Calls { .. }) && !is_sample {
-            self.unfinished_client =
-                space.clients.histories.unfinished_client().map(|client| Doubt::UnfinishedClient {
-                    client: space.messages.name(Address::Client(client)).to_owned(),
-                    error: space.clients.histories.error_of(client),
-                });
+            self.unfinished_client = space.clients.histories.unfinished_client().map(|client| {
+                doubt::unfinished_scenario(
+                    space.messages.name(Address::Client(client)),
+                    space.clients.histories.error_of(client).as_deref(),
+                )
+            });
         }
     }
 
@@ -211,8 +220,8 @@ impl<'p> Pass<'p> {
     fn is_over(&self) -> bool {
         self.result.failure.is_some()
             || self.states_until_cutoff() == 0
-            || self.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism)
-            || matches!(self.result.doubt, Some(Doubt::Limit(_)))
+            || self.result.kind_of_doubt().is_some_and(DiagnosticKind::is_about_determinism)
+            || self.result.kind_of_doubt() == Some(&DiagnosticKind::SearchLimit)
             || self.space.must_stop()
     }
 }

@@ -17,10 +17,9 @@ use super::{
     random_walk::{RandomWalks, WalkCount},
 };
 use crate::{
-    harness::panics,
+    harness::{panics, record::Diagnostic},
     model_check::{
-        FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging, reductions::Reductions,
-        state_space::Limits,
+        FailingOrder, StateSpace, doubt, local_steps::Merging, reductions::Reductions, state_space::Limits,
     },
 };
 
@@ -39,7 +38,7 @@ pub(super) struct Round {
     /// In all rounds together.
     pub(super) walked: WalkCount,
     pub(super) failure: Option<FailingOrder>,
-    pub(super) doubt: Option<Doubt>,
+    pub(super) doubt: Option<Diagnostic>,
 }
 
 impl Walker {
@@ -96,8 +95,7 @@ fn walk_rounds(
         job.has_walk_failed.store(counterexample.is_some(), Ordering::Relaxed);
 
         let failure = counterexample.as_ref().and_then(|found| confirm(&mut space, &found.choices));
-        let unconfirmed =
-            counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed { reason: None });
+        let unconfirmed = counterexample.filter(|_| failure.is_none()).map(|_| doubt::unconfirmed(None));
         let doubt = earlier_doubt
             .or_else(|| space.doubt_about_test())
             .or_else(|| space.verdicts.doubt_about_evidence(None))

@@ -8,10 +8,12 @@ use super::{
     properties::Liveness,
 };
 use crate::{
-    harness::{checker::Verdict, record::Run},
+    harness::{
+        checker::Verdict,
+        record::{Diagnostic, Run},
+    },
     model_check::{
-        Oracle, TraceRecording,
-        doubt::Doubt,
+        Oracle, TraceRecording, doubt,
         histories::OpenCall,
         ids::{DelaysId, HistoryId},
         reductions::Refutation,
@@ -105,10 +107,10 @@ impl StateSpace {
 
     /// Returns the limit that the search has reached, or else what the histories or the properties have needed that a
     /// search does not have.
-    pub(crate) fn doubt_about_test(&self) -> Option<Doubt> {
-        let limit = self.pruning.reached_limit.clone().map(Doubt::Limit);
+    pub(crate) fn doubt_about_test(&self) -> Option<Diagnostic> {
+        let limit = self.pruning.reached_limit.as_ref().map(doubt::limit);
         let untimed = self.properties.monitor.lacking_time();
-        let untimed = untimed.map(|name| Doubt::NoCommonTime { property: name.to_owned() });
+        let untimed = untimed.map(doubt::timed_property);
 
         limit.or(self.clients.histories.doubt()).or(untimed)
     }
@@ -164,7 +166,7 @@ impl StateSpace {
             Ok(()) => {}
             Err(Stop::Violation(violation)) => recording.add_violation(&violation),
             Err(Stop::Interrupted) => {
-                let limit = self.pruning.reached_limit.take().map(|limit| Doubt::Limit(limit).to_string());
+                let limit = self.pruning.reached_limit.take().map(|limit| limit.to_string());
                 let reason = limit.unwrap_or_else(|| "an assumption of the test does not hold".to_owned());
                 return (recording.into_interrupted_run(&self.setup), Some(reason));
             }

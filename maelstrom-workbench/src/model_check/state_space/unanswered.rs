@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::model_check::{doubt::Doubt, messages::Message, trace::Trace};
+use crate::{
+    harness::record::{Diagnostic, DiagnosticKind},
+    model_check::{messages::Message, trace::Trace},
+};
 
 /// The first such call of each type, so that a type which blocks on purpose hides no other.
 #[derive(Default)]
@@ -75,12 +78,15 @@ impl UnansweredCalls {
     }
 
     /// Describes a request at which the nodes are stuck.
-    pub(crate) fn doubt(&self) -> Option<Doubt> {
+    pub(crate) fn doubt(&self) -> Option<Diagnostic> {
         let call = self.0.values().find(|call| call.standing == Standing::Stuck)?;
         let remedy =
             "If the nodes may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))`";
 
-        Some(Doubt::Stuck(call.describe(&format!("{remedy}. Otherwise they are stuck"))))
+        Some(Diagnostic::new(
+            DiagnosticKind::Deadlock,
+            call.describe(&format!("{remedy}. Otherwise they are stuck")),
+        ))
     }
 
     /// Returns a warning for each other type of request.

@@ -6,11 +6,9 @@ use std::rc::Rc;
 
 use super::unanswered::UnansweredCalls;
 use crate::{
-    harness::checker::Verdict,
-    harness::properties::EarlyEnds,
+    harness::{checker::Verdict, properties::EarlyEnds, record::Diagnostic},
     model_check::{
-        Oracle, Setup, TraceRecording,
-        doubt::Doubt,
+        Oracle, Setup, TraceRecording, doubt,
         histories::{Evidence, Histories, Judgement},
         ids::{HistoryId, MessageId},
         messages::Messages,
@@ -36,9 +34,9 @@ pub(in crate::model_check) struct Verdicts {
 
 impl Verdicts {
     /// Returns the evidence that a trace has lacked, if one has.
-    pub(crate) fn doubt_about_evidence(&self, trace: Option<Trace>) -> Option<Doubt> {
+    pub(crate) fn doubt_about_evidence(&self, trace: Option<&Trace>) -> Option<Diagnostic> {
         let reason = self.missing_evidence.as_deref()?.to_owned();
-        Some(Doubt::MissingEvidence { reason, trace: trace.map(Box::new) })
+        Some(doubt::missing_evidence(reason, trace))
     }
 
     /// Notes what the scripts of these histories have done besides their calls.

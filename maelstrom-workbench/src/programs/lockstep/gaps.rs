@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use crate::harness::{
     checker::Verdict,
-    record::{Warning, WarningKind},
+    record::{Diagnostic, DiagnosticKind},
 };
 
 const INVARIANTS: &str =
@@ -34,7 +34,7 @@ impl ProgramGaps {
         }
     }
 
-    pub(super) fn warnings(&self, verdict: Verdict) -> Vec<Warning> {
+    pub(super) fn warnings(&self, verdict: Verdict) -> Vec<Diagnostic> {
         // A correct node may have threads that its test does not need, so they are named only as the cause of a failure.
         let has_failed = verdict != Verdict::Valid;
         let texts = [
@@ -43,7 +43,7 @@ impl ProgramGaps {
             (has_failed && self.earlier_threads.get()).then_some(EARLIER_THREADS),
         ];
 
-        let warning = |text: &str| Warning { text: text.to_owned(), kind: WarningKind::Gap };
+        let warning = |text: &str| Diagnostic::new(DiagnosticKind::Gap, text.to_owned());
         texts.into_iter().flatten().map(warning).collect()
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, de::IgnoredAny};
 use super::{lines::begins_like_message, node::MAX_LINE};
 use crate::{
     base::envelope::Envelope,
-    timed::cluster::{InvalidLine, shown_name},
+    harness::detectors::mistakes::{InvalidLine, shown_name},
 };
 
 /// A message from a node.

@@ -32,7 +32,7 @@ use signal_hook::{
 use super::Exit;
 use crate::{
     base::signals::{FLAGS, Flags},
-    harness::record::{Run, Warning},
+    harness::record::{Diagnostic, Run},
 };
 
 static HANDLERS: LazyLock<Handlers> = LazyLock::new(Handlers::register);
@@ -252,9 +252,11 @@ pub fn hang_up() -> bool {
 }
 
 /// Returns the warning for a run that a signal has ended.
-pub(crate) fn interruption_warning(signal: i32, run: &Run) -> Warning {
+pub(crate) fn interruption_warning(signal: i32, run: &Run) -> Diagnostic {
     let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
-    Warning::remark(format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before"))
+    Diagnostic::remark(format!(
+        "interrupted by {by} after {at:.1} s; the verdict covers only the time before"
+    ))
 }
 
 fn as_flag(signal: i32) -> usize {

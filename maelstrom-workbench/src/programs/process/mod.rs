@@ -18,7 +18,6 @@ mod data;
 mod envelope;
 mod input;
 mod interrupt;
-mod lag;
 pub(super) mod launch;
 mod lines;
 pub(crate) mod live;
@@ -60,7 +59,8 @@ pub use self::{
 use crate::{
     harness::{
         checker::Options,
-        record::{Run, Warning, WarningKind},
+        detectors::lag,
+        record::{Diagnostic, DiagnosticKind, Run},
         workload::Workload,
     },
     timed::{cluster::Cluster, config::ClusterOptions},
@@ -263,7 +263,7 @@ impl<'w> Processes<'w> {
         let mut checks = self.checks;
         if is_test_without_load(&cluster) {
             checks.may_fail = true;
-            cluster.recording.warn(WarningKind::WithoutLoad, Warning::WITHOUT_LOAD.to_owned());
+            cluster.recording.warn(DiagnosticKind::WithoutLoad, Diagnostic::WITHOUT_LOAD.to_owned());
         }
 
         let mut run = Run::judge(cluster, &checks);
@@ -273,7 +273,7 @@ impl<'w> Processes<'w> {
 
         // It qualifies everything else.
         let mut warnings = run.take_warnings();
-        warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
+        warnings.compact_sort_by_key(|warning| warning.kind != DiagnosticKind::FellBehind);
         run.warn(warnings);
 
         if let Some(signal) = interrupted {

@@ -12,8 +12,10 @@ use super::{
 };
 use crate::{
     base::layout::role_of,
-    harness::reply::{body_of, type_of},
-    timed::cluster::{Mistake, Unresponsive},
+    harness::{
+        detectors::mistakes::{Mistake, Unresponsive},
+        reply::{body_of, type_of},
+    },
 };
 
 /// How long a node gets to show that it is only slow.

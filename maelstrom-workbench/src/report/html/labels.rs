@@ -9,7 +9,7 @@ use crate::{
     base::history::OperationError,
     harness::{
         nemesis::Fate,
-        record::{Run, WarningKind},
+        record::{DiagnosticKind, Run},
     },
 };
 
@@ -50,7 +50,7 @@ impl Labels {
             faults: fault_labels(run),
             errors: error_names(run),
             same_as_headline: same_as_headline(run, &data.headline),
-            does_not_repeat: run.warning(WarningKind::DoesNotRepeat).is_some(),
+            does_not_repeat: run.warning(DiagnosticKind::DoesNotRepeat).is_some(),
             is_of_other_run: run.is_of_other_run,
             failed_nodes: failed_nodes(run),
         };

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Delivery, MessageRow, ReportData, clues, history_time, micros};
 pub use crate::harness::record::StoryTarget;
-use crate::harness::record::{Entry, Problem, ProblemKind, Run, Telling};
+use crate::harness::record::{Diagnostic, DiagnosticKind, Entry, Run, Telling};
 
 /// The number of problems that are steps, and of operations that show the failure.
 const MAX_EVIDENCE: usize = 9;
@@ -112,11 +112,11 @@ fn finding(run: &Run, data: &ReportData) -> Option<StoryStep> {
 /// Returns the first problem of each kind.
 fn problems(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     // A live cluster goes on after a crash, so each one is an event of its own.
-    let is_live_crash = |problem: &Problem| run.is_unchecked && problem.kind == ProblemKind::Crash;
+    let is_live_crash = |problem: &Diagnostic| run.is_unchecked && problem.kind == DiagnosticKind::Crash;
     let mut kinds = BTreeSet::new();
     let told = run.problems.iter().filter(|problem| kinds.insert(&problem.kind) || is_live_crash(problem));
 
-    let step = |problem: &Problem| {
+    let step = |problem: &Diagnostic| {
         let time = history_time(problem.time, run.history_start);
         let node = run.node_of_failing_step(problem).map(StoryTarget::Node);
         let target = node.unwrap_or_else(|| target_at(time, data, problem));
@@ -128,7 +128,7 @@ fn problems(run: &Run, data: &ReportData) -> Vec<StoryStep> {
 
 /// Returns the message that was delivered at the time of a problem such as a malformed reply, or else sent.
 /// Unless there is exactly one, it returns the node that failed.
-fn target_at(time: i64, data: &ReportData, problem: &Problem) -> StoryTarget {
+fn target_at(time: i64, data: &ReportData, problem: &Diagnostic) -> StoryTarget {
     // Both times were rounded to µs.
     let is_then = |other: i64| (other - time).abs() <= 1;
     let is_at = |node: &str| problem.failed_node.as_ref().is_none_or(|failed| failed == node);

@@ -12,7 +12,7 @@ use std::{
 use super::Recorder;
 use crate::{
     base::{history::Operation, journal::Event},
-    harness::{observer::RunObserver, record::Warning},
+    harness::{observer::RunObserver, record::Diagnostic},
 };
 
 /// Records the whole history of a run, and its first messages.
@@ -39,9 +39,9 @@ impl CappedRecorder {
     }
 
     /// Returns the warning that messages are missing, if any are.
-    pub fn warning(&self, history_start: Duration) -> Option<Warning> {
+    pub fn warning(&self, history_start: Duration) -> Option<Diagnostic> {
         let seconds = self.cut_at.get()?.saturating_sub(history_start).as_secs_f64();
-        Some(Warning::remark(format!(
+        Some(Diagnostic::remark(format!(
             "the recording is cut: the journal has only the messages of the first {seconds:.1} s"
         )))
     }

@@ -25,7 +25,7 @@ pub(crate) use store::FIRST_RUN;
 pub use store::Store;
 pub use store::is_running;
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -36,7 +36,10 @@ use crate::{
         history::{History, OperationErrors, nanos::nanos},
     },
     harness::{
-        record::{Run, StoredBytes, Traffic, per_operation, read_back_differences},
+        record::{
+            Diagnostic, DiagnosticKind, Run, Severity, StoredBytes, Traffic, per_operation,
+            read_back_differences,
+        },
         schedule::Schedule,
     },
     report::html::{self, RunInfo},
@@ -47,6 +50,7 @@ pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
     let during_run = Value::object([
         ("maelstrom-would", to_value(&run.maelstrom_would)),
         ("warnings", run.warnings.iter().map(String::as_str).collect()),
+        ("diagnostics", to_value(&run.remarks)),
     ]);
     let own = [
         version_member(),
@@ -100,10 +104,14 @@ pub fn net(run: &Run) -> Value {
 /// Returns those members of the results that depend on the checkers.
 pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
     let reasons = run.reasons();
+    let decisive = run.diagnostics().filter(|diagnostic| diagnostic.severity >= Severity::Unknown);
+    let kinds: BTreeSet<&str> = decisive.map(|diagnostic| diagnostic.kind_name()).collect();
+
     let own = [
         ("valid?", run.verdict().into()),
         ("explanation", reasons.iter().map(|reason| Value::from(reason.to_string())).collect()),
         ("reasons", to_value(&reasons)),
+        ("reason-kinds", kinds.into_iter().collect()),
         ("maelstrom-would", run.differences().iter().map(|it| Value::from(it.to_string())).collect()),
         ("warnings", run.all_warnings().into()),
     ];
@@ -122,16 +130,23 @@ pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run 
         None => read_back_differences(&member::<Vec<String>>(results, "maelstrom-would").unwrap_or_default()),
     };
 
-    let warnings: Vec<String> = member(during_run.unwrap_or(results), "warnings").unwrap_or_default();
+    let noted = during_run.unwrap_or(results);
+    let remarks: Vec<Diagnostic> = member(noted, "diagnostics").unwrap_or_else(|| {
+        let texts: Vec<String> = member(noted, "warnings").unwrap_or_default();
+        texts
+            .into_iter()
+            .map(|text| Diagnostic::new(DiagnosticKind::of_stored_warning(&text), text))
+            .collect()
+    });
 
-    let run = Run {
+    let mut run = Run {
         problems: member(results, "problems").unwrap_or_default(),
-        warnings,
         possible_causes: member(results, "possible-causes").unwrap_or_default(),
         byte_counter: results.get("bytes").and_then(|bytes| member(bytes, "types")),
         maelstrom_would,
         ..Run::of_history(history, schedule, start)
     };
+    run.warn(remarks);
     run.read_back()
 }
 

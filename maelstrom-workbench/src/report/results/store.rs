@@ -33,7 +33,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
     report::html::{LogFiles, ReportData, ReportPage, RunInfo, history_figure, with_link_to_shrunk},
 };
@@ -316,7 +316,7 @@ impl Store {
     /// # Errors
     /// If a file can't be written.
     pub fn write_failure(&self, error: &io::Error, seed: u64, options: Value) -> io::Result<()> {
-        let problem = Problem::new(Duration::ZERO, ProblemKind::Machine, error.to_string());
+        let problem = Diagnostic::new(DiagnosticKind::Machine, error.to_string());
         let results = Value::object([
             version_member(),
             ("valid?", Verdict::Unknown.into()),

@@ -3,7 +3,7 @@
 use maelstrom::driver_api::TokioLimitation;
 
 use super::SimulatedBackend;
-use crate::harness::record::{Limit, ProblemKind, WarningKind};
+use crate::harness::record::{DiagnosticKind, Limit};
 
 impl SimulatedBackend<'_> {
     /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
@@ -12,9 +12,9 @@ impl SimulatedBackend<'_> {
         for gap in TokioLimitation::in_output(&mut self.output).drain(..) {
             if gap == TokioLimitation::Livelock {
                 let text = format!("livelock: {} {gap}", self.names[node]);
-                self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), text);
+                self.cluster.give_up(DiagnosticKind::Limit(Limit::Livelock), text);
             } else {
-                self.cluster.recording.warn(WarningKind::Gap, format!("a node {gap}"));
+                self.cluster.recording.warn(DiagnosticKind::Gap, format!("a node {gap}"));
             }
         }
     }

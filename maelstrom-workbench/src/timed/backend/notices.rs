@@ -7,7 +7,7 @@ use crate::{
     base::layout::role_of,
     harness::{
         nemesis::TimeJump,
-        record::{Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind},
     },
 };
 
@@ -22,18 +22,22 @@ impl SimulatedBackend<'_> {
         // The members of a replicated service share their data.
         let owners = self.data_owners.entry(role_of(&self.names[node])).or_default();
         for warning in owners.check(self.nodes[node].version, &mut self.output) {
-            self.cluster.recording.warn(WarningKind::Gap, warning);
+            self.cluster.recording.warn(DiagnosticKind::Gap, warning);
         }
 
         for notice in Notice::in_output(&mut self.output).drain(..) {
             match notice {
                 Notice::Timer(event, change) => self.timers.observe(node, event, change),
                 Notice::TimersEnded => self.timers.forget(node),
-                Notice::PacedTimers => self.cluster.recording.warn(WarningKind::Gap, PACED_TIMERS.to_owned()),
-                Notice::BrokenByLoaded(invariant) => {
-                    self.cluster.recording.warn(WarningKind::Gap, Warning::broken_by_loaded(&invariant));
+                Notice::PacedTimers => {
+                    self.cluster.recording.warn(DiagnosticKind::Gap, PACED_TIMERS.to_owned());
                 }
-                Notice::NewerData => self.cluster.recording.run.derived.has_one_way_change = true,
+                Notice::BrokenByLoaded(invariant) => {
+                    self.cluster
+                        .recording
+                        .warn(DiagnosticKind::Gap, Diagnostic::broken_by_loaded(&invariant));
+                }
+                Notice::NewerData => self.cluster.recording.report([Diagnostic::one_way_change()]),
                 Notice::Data(..) | Notice::UndelayedTest | Notice::TimedOut(_) => {}
             }
         }
@@ -49,10 +53,8 @@ impl SimulatedBackend<'_> {
 
     /// Judges the timers at the end of a whole run. An earlier problem may be why one fails.
     pub(super) fn report_failing_timer(&mut self) {
-        if !self.cluster.recording.has_problems()
-            && let Some((kind, text)) = self.timers.problem(&self.names)
-        {
-            self.cluster.recording.problem(kind, text);
+        if !self.cluster.recording.has_problems() {
+            self.cluster.recording.report(self.timers.problem(&self.names));
         }
     }
 }

@@ -7,19 +7,16 @@ use maelstrom_check::{
     Quirk,
 };
 
-use super::{
-    Cluster,
-    faults::missed_message_fault,
-    mistakes::{Mistakes, symptoms},
-    recording::Recording,
-};
+use super::{Cluster, faults::missed_message_fault, recording::Recording};
 use crate::{
     Value,
     harness::{
         checker::{CheckResult, Options, Verdict},
+        detectors::mistakes::{Mistakes, symptoms},
         properties::PropertyViolation,
-        record::{Limit, Problem, ProblemKind, Run, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, Limit, Run, Severity},
     },
+    timed::config::ClusterOptions,
 };
 
 /// What the verdict needs to know of the cluster at the end of its run.
@@ -28,7 +25,7 @@ pub(super) struct Aftermath {
     was_undisturbed: bool,
     running: BTreeSet<usize>,
     circling: Option<String>,
-    unused_faults: Vec<Warning>,
+    unused_faults: Vec<Diagnostic>,
     /// The objection to nodes that have answered no repetition.
     pub(super) silence: Option<CheckResult>,
 }
@@ -41,7 +38,7 @@ impl Aftermath {
             // Like a fault, a drawn argument can explain any error or wait, such as a poll of a queue that nobody fills.
             was_undisturbed: cluster.was_undisturbed() && cluster.main_phase.derived.is_none(),
             running: nodes.up.clone(),
-            circling: transport.circling.warning(cluster.run(), &transport.network, config),
+            circling: transport.circling.warning(cluster.run(), &transport.network),
             unused_faults: faults.unused(config, &nodes.roster, &transport.network),
             silence: None,
         }
@@ -74,19 +71,18 @@ impl Run {
             rule::judge_run(workload.name(), of_workload, &recording.run.history_after_setup(), &checks);
 
         if was_undisturbed && !checks.compat {
-            mistakes.report_silence(&config, &mut recording);
-            if let Some(text) = symptoms::only_crashes(&recording.run) {
-                recording.problem(ProblemKind::Silence, text);
-            }
+            recording.report(mistakes.silent(recording.now, config.time_for_silence(), &config.nodes));
+            recording.report(symptoms::only_crashes(&recording.run));
         }
-        mistakes.report(&config, &mut recording);
+        report_mistakes(&mut mistakes, &config, &mut recording);
 
         // Liveness is judged only at the end of a whole run.
         if !recording.has_problems() && !is_interrupted {
             let run = &mut recording.run;
             let clock = run.clock();
             for violation in unmet {
-                run.problems.push(Problem::new(run.duration, violation.kind(), violation.describe(clock)));
+                run.problems
+                    .push(Diagnostic::new(violation.kind(), violation.describe(clock)).at(run.duration));
             }
             run.problems.extend(phases.late_traffic());
         }
@@ -103,7 +99,7 @@ impl Run {
 
         let run = &recording.run;
         if let Some(scenario) = &clients.scenario {
-            warnings.extend(scenario.unrecorded_operations(&run.history, &config).map(Warning::remark));
+            warnings.extend(scenario.unrecorded_operations(&run.history, &config).map(Diagnostic::remark));
         }
         if !checks.compat {
             warnings.extend(take_warnings_about_requests(&mut check_results));
@@ -113,19 +109,19 @@ impl Run {
         let is_at_limit = run
             .problems
             .iter()
-            .any(|problem| matches!(problem.kind, ProblemKind::Limit(Limit::Messages | Limit::Memory)));
+            .any(|problem| matches!(problem.kind, DiagnosticKind::Limit(Limit::Messages | Limit::Memory)));
         if let Some(text) = circling.filter(|_| !is_at_limit) {
             // It also explains the timeouts that would suggest a deadlock.
-            warnings.push(Warning { text, kind: WarningKind::Stall });
+            warnings.push(Diagnostic::new(DiagnosticKind::Stall, text));
         } else if has_passed && was_undisturbed {
             let stall = stall(&run.history, &checks);
-            warnings.extend(stall.map(|stall| Warning { text: stall.text, kind: WarningKind::Stall }));
+            warnings.extend(stall.map(|stall| Diagnostic::new(DiagnosticKind::Stall, stall.text)));
         }
         if !has_passed {
-            warnings.extend(recording.refusals.warnings().map(Warning::remark));
+            warnings.extend(recording.refusals.warnings().map(Diagnostic::remark));
         }
         if is_valid {
-            warnings.extend(missed_message_fault(&config, run).map(Warning::remark));
+            warnings.extend(missed_message_fault(&config, run).map(Diagnostic::remark));
         }
         if has_passed && !is_interrupted {
             warnings.extend(unused_faults);
@@ -134,12 +130,14 @@ impl Run {
             warnings.extend(phases.traffic_warnings(&config, run));
         }
 
-        recording.run.derived.misfits = clients.replies.misfits();
+        let outdated =
+            |text| Diagnostic::new(DiagnosticKind::OutdatedSchedule, text).with_severity(Severity::Note);
+        warnings.extend(clients.replies.misfits().into_iter().map(outdated));
 
-        let possible_causes = recording.possible_causes(&check_results, &running);
         let maelstrom_would = recording.maelstrom_would.into_iter().collect();
 
-        let mut run = Self { check_results, possible_causes, maelstrom_would, ..recording.run };
+        let mut run = Self { check_results, maelstrom_would, ..recording.run };
+        run.possible_causes = recording.observations.explain(&run, &running);
         run.warn(warnings);
         run
     }
@@ -149,7 +147,7 @@ impl Run {
         let Cluster { config, mut clients, mut mistakes, mut recording, .. } = cluster;
         clients.close_keyed_operations(&mut recording);
 
-        mistakes.report(&config, &mut recording);
+        report_mistakes(&mut mistakes, &config, &mut recording);
         // Only a person knows whether the replies were right, so they get all that might explain a wrong one.
         let warnings = collect_warnings(&mistakes, true, &mut recording);
 
@@ -163,24 +161,34 @@ impl Run {
     }
 }
 
-fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recording) -> Vec<Warning> {
-    mistakes.unreadable.report(has_failed, recording);
+/// Reports the mistakes of a run that has ended. One that is a problem comes before the timeout that it has led to.
+fn report_mistakes(mistakes: &mut Mistakes, config: &ClusterOptions, recording: &mut Recording) {
+    let found = mistakes.take_diagnostics(&recording.run, config.compat);
+    let (problems, warnings): (Vec<_>, Vec<_>) =
+        found.into_iter().partition(|it| it.severity == Severity::Invalid);
 
-    let further = mistakes.invalid_lines.further().map(Warning::remark);
+    recording.run.problems.splice(0..0, problems);
+    recording.report(warnings);
+}
+
+fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recording) -> Vec<Diagnostic> {
+    recording.report(mistakes.unreadable.warnings(has_failed));
+
+    let further = mistakes.invalid_lines.further().map(Diagnostic::remark);
     recording.warnings.iter().cloned().chain(further).collect()
 }
 
 /// Makes warnings of the run of those that checkers have about requests, since only a run's warnings have a kind. An error that
 /// was not compared may hide a failure, so it is reported from whichever run of a search has it.
-fn take_warnings_about_requests(check_results: &mut [(String, CheckResult)]) -> Vec<Warning> {
-    const KINDS: [(Quirk, WarningKind); 2] =
-        [(Quirk::UncountedRequests, WarningKind::Remark), (Quirk::UncheckedRefusals, WarningKind::Gap)];
+fn take_warnings_about_requests(check_results: &mut [(String, CheckResult)]) -> Vec<Diagnostic> {
+    const KINDS: [(Quirk, DiagnosticKind); 2] =
+        [(Quirk::UncountedRequests, DiagnosticKind::Remark), (Quirk::UncheckedRefusals, DiagnosticKind::Gap)];
 
     let mut warnings = Vec::new();
     for (_, result) in check_results {
         for (quirk, kind) in KINDS {
             let taken = take_warnings(result, quirk);
-            warnings.extend(taken.iter().map(|warning| Warning { text: warning.to_string(), kind }));
+            warnings.extend(taken.iter().map(|warning| Diagnostic::new(kind.clone(), warning.to_string())));
         }
     }
     warnings

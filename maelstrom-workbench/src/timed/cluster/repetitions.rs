@@ -7,13 +7,12 @@ use std::{collections::BTreeMap, mem, time::Duration};
 
 use maelstrom_check::__private::Cause;
 
-use super::{
-    BackendAction, Cluster, judging::Aftermath, mistakes::Mistakes, phases::Phase, recording::Recording,
-};
+use super::{BackendAction, Cluster, judging::Aftermath, phases::Phase, recording::Recording};
 use crate::{
     base::history::History,
     harness::{
         checker::{CheckResult, Evidence, Options, allows_silence, format},
+        detectors::mistakes::Mistakes,
         nemesis::Fault,
         network::Address,
         recovery::{MAX_HOPS_OF_REPLY, RECOVERY_TIME},
@@ -65,7 +64,10 @@ impl Cluster<'_> {
         self.phases.current = Phase::Repeating { next: self.now() };
         self.repetitions = Some(Box::new(Repetitions {
             recording: mem::replace(&mut self.recording, scratch),
-            mistakes: mem::replace(&mut self.mistakes, Mistakes::new(&self.config, workload)),
+            mistakes: mem::replace(
+                &mut self.mistakes,
+                Mistakes::new(&self.config.nodes, &self.config.layout, workload),
+            ),
             clients: BTreeMap::new(),
             tries: 0,
             is_over: false,

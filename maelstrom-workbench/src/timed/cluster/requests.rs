@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::{
     Cluster,
     clients::{NextMove, PatientCall, Pending, Receipt, RequestHeader, Requester},
-    mistakes::ClientMessage,
     phases::Phase,
     transport::MAX_KEPT_BYTES,
 };
@@ -34,12 +33,7 @@ impl Cluster<'_> {
         }
 
         let network = &self.transport.network;
-        let reply = ClientMessage {
-            time: self.now(),
-            node: message.src.0,
-            client: message.dest,
-            line: &message.line,
-        };
+        let reply = self.client_message(message.src.0, message.dest, &message.line);
 
         match self.clients.receive(message, network, &mut self.recording) {
             Receipt::ForHost => {}
@@ -51,7 +45,7 @@ impl Cluster<'_> {
                 self.complete_request(message.dest, request.requester, Some(body));
             }
             Receipt::Stray(body) => {
-                self.mistakes.check_stray(reply, body.as_ref(), network, &self.clients, &self.faults);
+                self.mistakes.check_stray(reply, body.as_ref(), network, self.clients.state_of(reply.client));
             }
         }
     }
@@ -98,14 +92,22 @@ impl Cluster<'_> {
         }
 
         self.name_endless_start(request);
-        self.mistakes.explain_timeout(
-            request,
-            &self.transport.network,
-            &self.clients,
-            &self.faults,
-            &self.recording,
-        );
+        self.explain_timeout(request);
         self.complete_request(request.client, request.requester, None);
+    }
+
+    /// Looks for a message that was meant as the reply to a request that has timed out.
+    fn explain_timeout(&mut self, Pending { client, msg_id, requester, sent, .. }: Pending) {
+        self.mistakes.replies.abandon(client, msg_id);
+
+        let (node, f) = self.clients.node_and_function(requester, &self.run().schedule);
+        let header = RequestHeader { client, node, msg_id };
+
+        if let Some(mistake) =
+            self.mistakes.replies.explain_timeout(header, sent, f, self.network(), !self.faults.is_empty())
+        {
+            self.mistake(mistake);
+        }
     }
 
     /// Passes on the body of a reply, or `None` after a time-out.

@@ -10,7 +10,7 @@ use crate::{
     harness::{
         checker::Options,
         nemesis::Nemesis,
-        record::{Run, WarningKind},
+        record::{DiagnosticKind, Run},
         workload::{Broadcast, Echo},
     },
     timed::config::ClusterOptions,
@@ -104,7 +104,7 @@ fn a_reply_that_maelstrom_would_not_have_waited_for_is_warned_of() {
         let (run, _) = slow_start(one_node(), is_busy, seconds);
 
         assert!(!run.set_up_failed, "{:?}", run.problems);
-        [WarningKind::LateInit, WarningKind::LateSetUp]
+        [DiagnosticKind::LateInit, DiagnosticKind::LateSetUp]
             .map(|kind| run.warning(kind).map_or_default(|it| it.text))
     };
     let of_init = "n0 sent `init_ok` after 119.0 s. Maelstrom would have ended the test after 10 s";

@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use super::{
-    Cluster, Mistake,
+    Cluster,
     clients::{Pending, Requester},
 };
-use crate::harness::{handshake::Stage, record::WarningKind};
+use crate::harness::{detectors::mistakes::Mistake, handshake::Stage, record::DiagnosticKind};
 
 const MAX_START: Duration = Duration::from_secs(120);
 
@@ -42,7 +42,7 @@ impl Cluster<'_> {
     pub(super) fn warn_of_late_handshake(&mut self, request: Pending) {
         let Requester::Handshake(node, stage) = request.requester else { return };
         let time = self.now().saturating_sub(request.sent);
-        let kind = if stage == Stage::Init { WarningKind::LateInit } else { WarningKind::LateSetUp };
+        let kind = if stage == Stage::Init { DiagnosticKind::LateInit } else { DiagnosticKind::LateSetUp };
 
         if time > stage.timeout() && !self.faults.may_delay_init() {
             let (name, reply) = (&self.config.nodes[node], stage.reply_type());

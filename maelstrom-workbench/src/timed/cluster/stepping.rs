@@ -17,7 +17,7 @@ use crate::{
         nemesis::Fault,
         network::Address,
         node::SIMULATED_EPOCH,
-        record::{Limit, ProblemKind, SetupEnd},
+        record::{DiagnosticKind, Limit, SetupEnd},
         recovery::{FinalOperation, has_final_operations},
         schedule::Scheduled,
         workload::Op,
@@ -87,7 +87,7 @@ impl Cluster<'_> {
             }
             Phase::SetupScript { until } if now >= until => {
                 let setup = self.config.setup.expect("the phase has begun with it");
-                self.give_up(ProblemKind::Limit(Limit::ScenarioTime), setup.describe_timeout());
+                self.give_up(DiagnosticKind::Limit(Limit::ScenarioTime), setup.describe_timeout());
             }
             Phase::Ready => {
                 self.transport.network.latency = self.config.latency;
@@ -293,7 +293,7 @@ impl Cluster<'_> {
         if is_running && elapsed >= self.config.time_limit {
             let limit = self.config.time_limit;
             self.recording.problem(
-                ProblemKind::Limit(Limit::ScenarioTime),
+                DiagnosticKind::Limit(Limit::ScenarioTime),
                 format!("the scenario did not end within the time limit of {limit:?}"),
             );
             self.end_scenario();

@@ -10,7 +10,7 @@ use super::{Attempt, thinning::thin_out};
 use crate::{
     harness::{
         checker::CheckResult,
-        record::{Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Run, Severity},
         schedule::Schedule,
     },
     timed::{config::ClusterOptions, control::ControlRuns},
@@ -64,7 +64,7 @@ impl Excuse {
         let mut controls = ControlRuns::new(run, given, rerun);
 
         let blames =
-            run.problems.iter().map(|Problem { kind, .. }| blame(kind, &mut controls, varied, own_load));
+            run.problems.iter().map(|Diagnostic { kind, .. }| blame(kind, &mut controls, varied, own_load));
         let gravest = blames.enumerate().min_by_key(|(_, blame)| blame.rank());
         error.map_or(Ok(()), Err)?;
 
@@ -99,7 +99,7 @@ impl Blame {
 
 /// Decides what a problem is due to. The load is blamed only with evidence, since a search that blames it can still pass.
 fn blame(
-    kind: &ProblemKind,
+    kind: &DiagnosticKind,
     controls: &mut ControlRuns<'_>,
     varied: &ClusterOptions,
     own_load: &Schedule,
@@ -110,7 +110,7 @@ fn blame(
     }
 
     let schedule = &controls.run.schedule;
-    let is_limit = matches!(kind, ProblemKind::Limit(_));
+    let is_limit = matches!(kind, DiagnosticKind::Limit(_));
     if controls.lacks_load(kind, schedule, own_load) {
         return if is_limit || kind.is_lack_of_progress() {
             // Correct nodes may wait, or keep trying, for operations that never come.
@@ -163,6 +163,6 @@ fn make_unknown(run: &mut Run, change: LoadChange) -> String {
         .kind
         .property()
         .map_or_else(|| "a scenario or a limit".to_owned(), |name| format!("\"{name}\""));
-    run.excused_problem = Some(problem);
+    run.warn([problem.with_severity(Severity::Note)]);
     expectation
 }

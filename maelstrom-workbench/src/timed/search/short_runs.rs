@@ -7,7 +7,7 @@ use crate::{
     base::random::hash,
     harness::{
         checker::CheckResult,
-        record::{Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Run},
         schedule::Schedule,
     },
     timed::{
@@ -144,8 +144,9 @@ pub(super) fn excuse_shortness(
         }
 
         // Nodes that are slow to begin ignore the same requests again. Only later requests would tell.
-        let recurs =
-            |problem: &Problem| problem.kind != ProblemKind::Silence && whole.has_problem(&problem.kind);
+        let recurs = |problem: &Diagnostic| {
+            problem.kind != DiagnosticKind::Silence && whole.has_problem(&problem.kind)
+        };
 
         if run.problems.iter().any(recurs) || run.has_wrong_history(false) && whole.has_wrong_history(false) {
             run.problems.retain(recurs);
@@ -174,7 +175,7 @@ fn replay_of(run: &Run, schedule: &Schedule, short: &ClusterOptions) -> ClusterO
 
 /// Whether it has a problem that more time can't undo, such as a crash or a breach of the protocol.
 fn has_final_problem(run: &Run) -> bool {
-    run.problems.iter().any(|problem| !problem.kind.is_of_test() && problem.kind != ProblemKind::Silence)
+    run.problems.iter().any(|problem| !problem.kind.is_of_test() && problem.kind != DiagnosticKind::Silence)
 }
 
 /// Whether a problem has ended the run while a fault lasted.

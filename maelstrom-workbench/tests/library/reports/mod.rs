@@ -6,3 +6,4 @@ pub(crate) mod report;
 mod report_steps;
 mod shrunk_runs;
 mod statuses;
+mod stored_kinds;

@@ -3,8 +3,11 @@
 use std::{collections::BTreeSet, fs};
 
 use maelstrom_workbench::{
-    __private::options::{InMaelstrom, OPTIONS, TestOption, Use},
-    Quirk,
+    __private::{
+        DiagnosticKind,
+        options::{InMaelstrom, OPTIONS, TestOption, Use},
+    },
+    Quirk, Severity,
     nemesis::FaultKind,
 };
 
@@ -38,6 +41,32 @@ fn every_fault_is_documented() {
     faults.sort();
     documented.sort();
     assert_eq!(documented, faults);
+}
+
+#[test]
+fn the_guide_to_verdicts_lists_each_reason_once_under_its_verdict() {
+    let page = Page::read("docs/guide/verdicts.md");
+    let mut documented = Vec::new();
+
+    for section in page.text.split("\n## ") {
+        let severity = match section.lines().next().unwrap().rsplit(' ').next() {
+            Some("invalid") => Severity::Invalid,
+            Some("unknown") => Severity::Unknown,
+            _ => continue,
+        };
+        let cells =
+            section.lines().filter(|line| line.starts_with("| `")).map(|row| row.split('|').nth(1).unwrap());
+        documented.extend(
+            cells.flat_map(|cell| cell.split(',')).map(|name| (name.trim().trim_matches('`'), severity)),
+        );
+    }
+
+    let mut reasons = DiagnosticKind::TABLE.to_vec();
+    reasons.retain(|(_, severity)| *severity >= Severity::Unknown);
+
+    reasons.sort_unstable();
+    documented.sort_unstable();
+    assert_eq!(documented, reasons);
 }
 
 /// Returns the public methods of `Simulation` in a source file, without the hidden ones. It relies on rustfmt's layout.

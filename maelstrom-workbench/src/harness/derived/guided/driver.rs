@@ -25,9 +25,10 @@ use crate::{
     base::history::declared_fields,
     harness::{
         derived::{DerivedLoad, Replies, calls::Call},
+        detectors::durable_timers::TimerFindings,
         node::{NodeInput, NodeStart, SIMULATED_EPOCH, SimulatedNode},
         properties::{Condition, Member, Property},
-        record::{ProblemKind, TimerFindings},
+        record::DiagnosticKind,
     },
 };
 
@@ -117,7 +118,7 @@ pub(in crate::harness::derived) struct Reply {
 /// Why a series can't go on.
 pub(crate) enum Stop {
     Failure {
-        kind: ProblemKind,
+        kind: DiagnosticKind,
         text: String,
     },
     /// The node has sent a message to this service.
@@ -260,7 +261,9 @@ impl<'s> Driver<'s> {
 
         if let Some(failure) = self.output.failures.first() {
             let text = format!("{} {failure}", self.subject.name);
-            effects.stop.get_or_insert(Stop::Failure { kind: ProblemKind::of_failure(failure, &text), text });
+            effects
+                .stop
+                .get_or_insert(Stop::Failure { kind: DiagnosticKind::of_failure(failure, &text), text });
         }
 
         let earlier_replies = effects.replies.len();
@@ -348,7 +351,7 @@ impl Life {
             let fields = declared_fields(body);
             effects.replies.push(Reply { call, result: if is_error { Err(fields) } else { Ok(fields) } });
         } else if id == ID_OF_INIT && is_error {
-            let kind = ProblemKind::Handshake { reply_type: "init_ok", is_timeout: false };
+            let kind = DiagnosticKind::Handshake { reply_type: "init_ok".into(), is_timeout: false };
             let text = format!("{name} could not start: {}", declared_fields(body));
             effects.stop.get_or_insert(Stop::Failure { kind, text });
         } else if id == ID_OF_INIT {

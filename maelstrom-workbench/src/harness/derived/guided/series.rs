@@ -8,7 +8,7 @@ use crate::{
     harness::{
         derived::{calls::Call, links},
         nemesis::{Fault, FaultKind},
-        record::ProblemKind,
+        record::DiagnosticKind,
         schedule::{self, Schedule, Scheduled},
         workload::{Op, Sending},
     },
@@ -30,7 +30,7 @@ pub(in crate::harness::derived) enum Step {
 pub(crate) struct FailingSeries {
     pub(super) steps: Vec<Step>,
     pub(super) seed: u64,
-    pub(super) kind: ProblemKind,
+    pub(super) kind: DiagnosticKind,
     pub(crate) text: String,
 }
 

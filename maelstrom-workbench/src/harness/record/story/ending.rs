@@ -24,7 +24,7 @@ use crate::{
     },
     harness::{
         checker::format,
-        record::{Limit, Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Limit, Run},
     },
 };
 
@@ -69,11 +69,9 @@ impl Run {
     }
 
     /// Returns the node whose step has caused a problem, if the record shows one.
-    pub(crate) fn node_of_failing_step(&self, problem: &Problem) -> Option<String> {
-        if !matches!(
-            problem.kind,
-            ProblemKind::Property(_) | ProblemKind::BrokenRule(_) | ProblemKind::NodeFailure(_)
-        ) {
+    pub(crate) fn node_of_failing_step(&self, problem: &Diagnostic) -> Option<String> {
+        let is_of_step = matches!(problem.kind, DiagnosticKind::Property(_) | DiagnosticKind::NodeFailure(_));
+        if !is_of_step && !problem.kind.is_broken_rule() {
             return None;
         }
 
@@ -101,14 +99,18 @@ impl Run {
         let kind = self.problems.first().map(|problem| &problem.kind);
         let may_loop = matches!(
             kind,
-            Some(ProblemKind::Liveness(_) | ProblemKind::Traffic | ProblemKind::Limit(Limit::ScenarioTime))
+            Some(
+                DiagnosticKind::Liveness(_)
+                    | DiagnosticKind::Traffic
+                    | DiagnosticKind::Limit(Limit::ScenarioTime)
+            )
         );
 
         // Messages are near their effect on a property. A checker may notice it much later, unless shrinking has closed the gap, and it
         // misses a lost value only in the final reads.
         let has_lost_value = self.check_results.iter().any(|(_, result)| result.evidence().value.is_some());
-        let is_near =
-            kind.is_some_and(ProblemKind::is_own_property) || telling == Telling::Shrunk && !has_lost_value;
+        let is_near = kind.is_some_and(DiagnosticKind::is_own_property)
+            || telling == Telling::Shrunk && !has_lost_value;
         let needs_messages = is_near && length > MAX_SHORT_RUN;
         if !may_loop && !needs_messages {
             return None;

@@ -24,7 +24,7 @@ use self::{
     steps::{Detail, StepKind, Steps, ToldStep},
 };
 use super::{
-    ProblemKind, Reason, Run, WarningKind,
+    DiagnosticKind, Reason, Run,
     reasons::{lines_of, suspicion},
 };
 use crate::{
@@ -131,12 +131,12 @@ impl Run {
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
     #[doc(hidden)]
     pub fn has_story(&self) -> bool {
-        self.verdict() == Verdict::Invalid || self.excused_problem.is_some() || self.has_failing_check()
+        self.verdict() == Verdict::Invalid || self.excused_problem().is_some() || self.has_failing_check()
     }
 
     /// Returns the lines that name the errors within nodes, and what was not simulated.
     pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
-        let errors = self.typed_warnings().filter(|warning| warning.kind == WarningKind::UnseenError);
+        let errors = self.typed_warnings().filter(|warning| warning.kind == DiagnosticKind::UnseenError);
         errors.chain(self.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
     }
 
@@ -215,7 +215,7 @@ impl Run {
 
     /// Returns when the first problem occurred, or else when the history showed the failure.
     pub(crate) fn time_of_failure(&self) -> u64 {
-        match self.problems.first().or(self.excused_problem.as_ref()) {
+        match self.problems.first().or(self.excused_problem()) {
             Some(problem) => nanos(problem.time.saturating_sub(self.history_start)),
             None => *suspicion(self).0.end(),
         }
@@ -287,7 +287,7 @@ impl Run {
 
     /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.
     fn is_open_at_broken_rule(&self, completion: Option<&Operation>) -> bool {
-        self.problems.first().is_some_and(|problem| matches!(problem.kind, ProblemKind::BrokenRule(_)))
+        self.problems.first().is_some_and(|problem| problem.kind.is_broken_rule())
             && self.is_open_at_failure(completion)
     }
 

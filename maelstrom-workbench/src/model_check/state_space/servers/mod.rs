@@ -10,7 +10,11 @@ use self::rosters::Rosters;
 use super::State;
 use crate::{
     base::layout::NodeChange,
-    harness::{handshake::Stage, properties::Member, unreadable::Weight, unseen_errors::UnseenErrors},
+    harness::{
+        detectors::{unreadable::Weight, unseen_errors::UnseenErrors},
+        handshake::Stage,
+        properties::Member,
+    },
     model_check::{
         hashing::Digest,
         ids::{Address, LocalStateId, MessageId, NodeIndex},

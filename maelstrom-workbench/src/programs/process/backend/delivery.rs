@@ -5,9 +5,9 @@ use std::sync::Arc;
 use super::ProcessBackend;
 use crate::{
     base::journal::summary,
-    harness::record::ProblemKind,
+    harness::{detectors::mistakes::shown_name, record::DiagnosticKind},
     programs::process::startup::Waiting,
-    timed::cluster::{Delivery, shown_name},
+    timed::cluster::Delivery,
 };
 
 impl ProcessBackend<'_, '_> {
@@ -73,7 +73,7 @@ impl ProcessBackend<'_, '_> {
             let name = &slot.process.name;
             self.cluster.recording.node_failure(
                 node,
-                ProblemKind::Silence,
+                DiagnosticKind::Silence,
                 format!(
                     "{name} does not read its input: its queue is full, and further messages are dropped"
                 ),

@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use super::{NodeSlot, ProcessBackend, State};
 use crate::{
     base::clock::AwakeInstant,
-    harness::record::ProblemKind,
+    harness::record::DiagnosticKind,
     programs::process::{activity::activity_of, node::KILL_TIMEOUT, startup::Waiting},
     timed::cluster::Disk,
 };
@@ -45,7 +45,7 @@ impl ProcessBackend<'_, '_> {
 
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {
-            self.cluster.recording.problem(ProblemKind::Machine, error.to_string());
+            self.cluster.recording.problem(DiagnosticKind::Machine, error.to_string());
         }
 
         // Behind a wrapper script the node is a child, and holds the lock of its data until it has ended, too.
@@ -79,7 +79,7 @@ impl ProcessBackend<'_, '_> {
         let mut process = match (self.start_node)(Launch { node, version, is_restart, has_lost_disk }) {
             Ok(process) => process,
             Err(error) if self.live.is_some() => return self.stay_down(node, &error.to_string()),
-            Err(error) => return self.cluster.give_up(ProblemKind::Machine, error.to_string()),
+            Err(error) => return self.cluster.give_up(DiagnosticKind::Machine, error.to_string()),
         };
 
         // The log goes on, and would not show who wrote which part.

@@ -22,17 +22,17 @@ use super::{
     Crash,
     activity::{activity_of, time_without_processor},
     interrupt::Interrupt,
-    lag::{Lag, start_of_final_reads, waits_of_clients},
     lines::Fill,
     node::{NodeProcess, Pipe},
     startup::Waiting,
     unresponsive,
 };
-use crate::base::clock::{AwakeInstant, MAX_PAUSE, time_suspended};
 use crate::{
+    base::clock::{AwakeInstant, MAX_PAUSE, time_suspended},
     harness::{
         checker::Options,
-        record::{ProblemKind, WarningKind},
+        detectors::lag::{Lag, start_of_final_reads, waits_of_clients},
+        record::DiagnosticKind,
     },
     timed::cluster::{BackendAction, Cluster},
 };
@@ -253,7 +253,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         run.lateness = self.lag.lateness(run.duration, start_of_final_reads(run));
 
         if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
-            self.cluster.recording.warn(WarningKind::FellBehind, warning);
+            self.cluster.recording.warn(DiagnosticKind::FellBehind, warning);
         }
     }
 
@@ -311,7 +311,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             }
         }
         if let Err(error) = self.advance_live() {
-            return self.cluster.give_up(ProblemKind::Machine, error.to_string());
+            return self.cluster.give_up(DiagnosticKind::Machine, error.to_string());
         }
 
         // What services have written last was not stored, so no node may hear of it.
@@ -417,7 +417,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             crash.describe(program, &process.stack_trace, process.defect())
         };
         self.crashes.push(crash);
-        self.cluster.recording.node_failure(node, ProblemKind::Crash, text);
+        self.cluster.recording.node_failure(node, DiagnosticKind::Crash, text);
         if is_serving {
             return self.await_restart(node);
         }
@@ -427,7 +427,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             self.cluster.abort();
         }
         if !self.cluster.is_done() && self.have_all_crashed() {
-            self.cluster.give_up(ProblemKind::Crash, "all nodes have crashed, so the run ends".to_owned());
+            self.cluster.give_up(DiagnosticKind::Crash, "all nodes have crashed, so the run ends".to_owned());
         }
     }
 
@@ -444,7 +444,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         for node in 0..self.nodes.len() {
             let process = &mut self.nodes[node].process;
             if let Err(error) = process.reap() {
-                self.cluster.recording.problem(ProblemKind::Machine, error.to_string());
+                self.cluster.recording.problem(DiagnosticKind::Machine, error.to_string());
             }
             for _ in 0..MAX_FINAL_READS {
                 if !matches!(self.read_errors(node), Fill::Bytes(_)) {

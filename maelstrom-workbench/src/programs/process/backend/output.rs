@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use super::{MAX_FINAL_READS, NodeSlot, ProcessBackend};
 use crate::{
+    harness::detectors::mistakes::{InvalidLine, Mistake, shown_name},
     programs::process::{
         envelope::{self, NodeMessage},
         lines::{Fill, Line, excerpt},
     },
-    timed::cluster::{Cluster, InvalidLine, Mistake, shown_name},
+    timed::cluster::Cluster,
 };
 
 impl ProcessBackend<'_, '_> {

@@ -16,9 +16,11 @@ use crate::{
         clock::AwakeInstant,
         random::{Stream, Streams},
     },
-    harness::service::{self, Service},
+    harness::{
+        detectors::mistakes::{InvalidLine, Mistake, Unresponsive},
+        service::{self, Service},
+    },
     programs::process::{Exit, activity::ProgramTime, unresponsive},
-    timed::cluster::{InvalidLine, Mistake, Unresponsive},
 };
 
 /// The name of the node. An unusual one, to notice nodes that ignore the name in `init`.

@@ -28,11 +28,13 @@ use super::{
     recording::Recording,
     transport::{Outgoing, Transport},
 };
+pub(super) use crate::harness::operation::RequestHeader;
 use crate::{
     Value,
     base::layout::Roster,
     harness::{
         derived::Replies,
+        detectors::mistakes::ClientState,
         handshake::Stage,
         network::{Address, InFlight, Network},
         operation::Completion,
@@ -57,14 +59,6 @@ pub(crate) struct Clients<'w> {
     pub(super) scenario: Option<ScenarioClients>,
     /// Only a live cluster has them.
     pub(super) callers: Option<Callers>,
-}
-
-/// The ends and the id of a request.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct RequestHeader {
-    pub(crate) client: Address,
-    pub(crate) node: usize,
-    pub(crate) msg_id: u64,
 }
 
 /// What a message to a client has turned out to be.
@@ -247,9 +241,17 @@ impl<'w> Clients<'w> {
     }
 
     /// Returns the `msg_id` of a client's last request. The client of a handshake sends only one.
-    pub(crate) fn last_msg_id(&self, client: Address) -> u64 {
+    fn last_msg_id(&self, client: Address) -> u64 {
         let of_worker = self.workers.iter().find_map(|worker| worker.last_msg_id(client));
         of_worker.or_else(|| self.callers.as_ref()?.last_msg_id(client)).unwrap_or(1)
+    }
+
+    pub(crate) fn state_of(&self, client: Address) -> ClientState {
+        ClientState {
+            is_waiting: self.is_waiting(client),
+            last_msg_id: self.last_msg_id(client),
+            is_live: self.is_live(),
+        }
     }
 }
 

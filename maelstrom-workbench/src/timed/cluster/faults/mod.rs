@@ -2,13 +2,12 @@
 //!
 //! `effects.rs` finds the faults that had no effect, and `messages.rs` has those of single messages.
 
-mod effects;
 mod messages;
 
 use std::time::Duration;
 
+use self::messages::WaitingFaults;
 pub(super) use self::messages::missed_message_fault;
-use self::{effects::FaultEffects, messages::WaitingFaults};
 use super::{
     recording::Recording,
     transport::{Outgoing, Transport},
@@ -16,9 +15,10 @@ use super::{
 use crate::{
     base::layout::{NodeChange, Roster},
     harness::{
+        detectors::fault_effects::FaultEffects,
         nemesis::{Fate, Fault, FaultKind, MessageFault},
         network::{InFlight, Network},
-        record::{Run, Warning},
+        record::{Diagnostic, Run},
     },
     timed::config::ClusterOptions,
 };
@@ -81,7 +81,7 @@ impl Faults {
         } else if !self.kinds.contains(&step.kind()) {
             self.kinds.push(step.kind());
         }
-        self.effects.note(step, roster, transport, run, has_idled);
+        self.effects.note(step, roster, |nodes| transport.connected_among(nodes), run, has_idled);
     }
 
     /// Lets a drop or a delay wait for its message, or returns the copy that is to be delivered.
@@ -121,11 +121,16 @@ impl Faults {
     }
 
     /// Returns a warning for each fault that the test asked for, and that had no effect.
-    pub(crate) fn unused(&self, config: &ClusterOptions, roster: &Roster, network: &Network) -> Vec<Warning> {
+    pub(crate) fn unused(
+        &self,
+        config: &ClusterOptions,
+        roster: &Roster,
+        network: &Network,
+    ) -> Vec<Diagnostic> {
         // A strategy is free to leave faults out.
         if config.variation.steering.is_some() {
             return Vec::new();
         }
-        self.effects.unused(config, roster, network)
+        self.effects.unused(&config.nemeses, config.schedule.is_some(), &config.nodes, roster, network)
     }
 }

@@ -4,8 +4,8 @@ use maelstrom_check::__private::shortened_with_size;
 
 use crate::{
     base::journal::{Trigger, summary},
-    harness::record::WarningKind,
-    timed::cluster::{recording::Recording, text::MAX_SHOWN},
+    harness::{detectors::mistakes::MAX_SHOWN, record::DiagnosticKind},
+    timed::cluster::recording::Recording,
 };
 
 /// How a node avoids messages to nodes that are not ready.
@@ -52,5 +52,5 @@ impl EarlyMessage {
 
 /// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
 pub(crate) fn warn_of_early_message(sender: &str, deed: &str, recording: &mut Recording) {
-    recording.warn_once(WarningKind::EarlyMessage, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
+    recording.warn_once(DiagnosticKind::EarlyMessage, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
 }

@@ -19,7 +19,7 @@ use crate::{
         handshake::Stage,
         network::Network,
         properties::{SentMessage, TrafficWatch},
-        record::{Problem, Run, Warning},
+        record::{Diagnostic, Run},
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
         workload::Workload,
     },
@@ -257,18 +257,18 @@ impl Phases {
     }
 
     /// Returns the problem that traffic has not stopped. It has the time of the first message, which a report then shows.
-    pub(crate) fn late_traffic(&self) -> Option<Problem> {
+    pub(crate) fn late_traffic(&self) -> Option<Diagnostic> {
         let (time, violation) = self.traffic_watch.as_ref()?.violation()?;
-        Some(Problem::new(time, violation.kind(), violation.to_string()))
+        Some(Diagnostic::new(violation.kind(), violation.to_string()).at(time))
     }
 
-    pub(crate) fn traffic_warnings(&self, config: &ClusterOptions, run: &Run) -> Vec<Warning> {
+    pub(crate) fn traffic_warnings(&self, config: &ClusterOptions, run: &Run) -> Vec<Diagnostic> {
         let (Some(quiet), Some(watch)) = (config.quiet_time(), &self.traffic_watch) else {
             return Vec::new();
         };
 
-        let hollow = quiet.warnings(run.servers.sent > 0).map(Warning::of_hollow_property);
-        hollow.chain(watch.warning().map(Warning::remark)).collect()
+        let hollow = quiet.warnings(run.servers.sent > 0).map(Diagnostic::of_hollow_property);
+        hollow.chain(watch.warning().map(Diagnostic::remark)).collect()
     }
 
     /// Records the end of the main phase, and gives it to the schedule if a replay would leave that phase earlier without.

@@ -8,7 +8,7 @@ use std::{
 use maelstrom::driver_api::notice::TimerChange;
 use maelstrom_check::__private::shortened_with_size;
 
-use super::{ProblemKind, Warning, WarningKind};
+use crate::harness::record::{Diagnostic, DiagnosticKind, Run, TimerState};
 
 const MAX_KEY_CHARS: usize = 100;
 /// A correct event may fail until another timer has fired. So only a timer that fails through this much of the final jumps, which is three
@@ -20,24 +20,8 @@ const SECONDS_PER_DAY: u64 = 86_400;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TimerFindings {
     succeeded: BTreeSet<String>,
-    /// The most serious finding of each event.
-    by_event: BTreeMap<String, Finding>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Finding {
-    kind: Kind,
-    seed: u64,
-    text: String,
-}
-
-/// The most serious comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Kind {
-    /// It counts even if the event has succeeded for other timers.
-    Failing,
-    NeverSucceeded,
-    NeverRan,
+    /// The most serious state of each event, with the first seed that shows it, and its text there.
+    by_event: BTreeMap<String, (TimerState, u64, String)>,
 }
 
 /// The timers of the nodes in a timed run.
@@ -70,20 +54,38 @@ impl TimerFindings {
         }
     }
 
+    pub(crate) fn add_run(&mut self, run: &Run) {
+        self.succeeded.extend(run.succeeded_timers.iter().cloned());
+        for warning in run.typed_warnings() {
+            if let DiagnosticKind::Timer { event, state, seed } = &warning.kind {
+                self.note(event, (*state, *seed, warning.text.clone()));
+            }
+        }
+    }
+
+    /// Replaces what a run says about durable timers.
+    pub(crate) fn write_to(&self, run: &mut Run) {
+        run.succeeded_timers.clone_from(&self.succeeded);
+        run.retain_warnings(|warning| !matches!(warning.kind, DiagnosticKind::Timer { .. }));
+        run.warn(self.standing().map(|(event, (state, seed, text))| {
+            Diagnostic::new(DiagnosticKind::Timer { event: event.clone(), state: *state, seed: *seed }, text)
+        }));
+    }
+
     /// Notes a change in any step of the model checker, whose table of steps does not know where a trace ends.
     pub(crate) fn note_step(&mut self, event: &str, change: &TimerChange) {
         match change {
             TimerChange::Succeeded => _ = self.succeeded.insert(event.to_owned()),
             TimerChange::SomePending => {
                 let text = never_ran(event, "raise the bound `timers`");
-                self.note(event, Finding { kind: Kind::NeverRan, seed: 0, text });
+                self.note(event, (TimerState::NeverRan, 0, text));
             }
             TimerChange::Failed { key, error } => {
                 let text = format!(
                     "{} fails in some order, and whether it succeeds later is not checked: {error}",
                     timer_name(event, key)
                 );
-                self.note(event, Finding { kind: Kind::Failing, seed: 0, text });
+                self.note(event, (TimerState::Failing, 0, text));
             }
             TimerChange::NonePending | TimerChange::RetriesEnded(_) => {}
         }
@@ -91,12 +93,12 @@ impl TimerFindings {
 
     /// Forgets the events that never ran, for steps that were not meant to cover all.
     pub(crate) fn keep_only_failures(&mut self) {
-        self.by_event.retain(|_, finding| finding.kind != Kind::NeverRan);
+        self.by_event.retain(|_, (state, ..)| *state != TimerState::NeverRan);
     }
 
     /// Returns at most one warning for each event, with the first seed that shows it.
     pub(crate) fn texts(&self) -> impl Iterator<Item = (String, u64)> {
-        self.standing().map(|(_, finding)| (finding.text.clone(), finding.seed))
+        self.standing().map(|(_, (_, seed, text))| (text.clone(), *seed))
     }
 
     /// Whether it has a warning of the event with this name, as in `carts.expire`.
@@ -104,17 +106,14 @@ impl TimerFindings {
         self.standing().any(|(event, _)| event.split_once("::").is_some_and(|(_, name)| name == method))
     }
 
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
-        self.texts().map(|(text, _)| Warning { text, kind: WarningKind::Timer })
-    }
-
     /// Returns the findings that no success has refuted.
-    fn standing(&self) -> impl Iterator<Item = (&String, &Finding)> {
+    fn standing(&self) -> impl Iterator<Item = (&String, &(TimerState, u64, String))> {
         let findings = self.by_event.iter();
-        findings.filter(|(event, finding)| finding.kind == Kind::Failing || !self.succeeded.contains(*event))
+        findings
+            .filter(|(event, (state, ..))| *state == TimerState::Failing || !self.succeeded.contains(*event))
     }
 
-    fn note(&mut self, event: &str, finding: Finding) {
+    fn note(&mut self, event: &str, finding: (TimerState, u64, String)) {
         if self.by_event.get(event).is_none_or(|known| finding < *known) {
             self.by_event.insert(event.to_owned(), finding);
         }
@@ -135,7 +134,7 @@ impl TimerWatch {
             TimerChange::Failed { key, error } => {
                 // Only an atomic node tries again, so in any other no timer is left to show this.
                 let text = format!("`{event}` has failed for every durable timer that fired: {error}");
-                self.findings.note(&event, Finding { kind: Kind::NeverSucceeded, seed: self.seed, text });
+                self.findings.note(&event, (TimerState::NeverSucceeded, self.seed, text));
 
                 let timer = (node, event, key);
                 let first = self.failing.get(&timer).map_or(self.jumped, |earlier| earlier.first);
@@ -155,7 +154,7 @@ impl TimerWatch {
     }
 
     /// Returns the problem of a run at whose end a timer has been failing for too long.
-    pub(crate) fn problem(&self, nodes: &[String]) -> Option<(ProblemKind, String)> {
+    pub(crate) fn problem(&self, nodes: &[String]) -> Option<Diagnostic> {
         self.failing.iter().find_map(|((node, event, key), Failures { last_error, first, last })| {
             let days = last.saturating_sub(*first).as_secs() / SECONDS_PER_DAY;
             if days < MAX_FAILING_DAYS || self.has_sound_timer(*node) {
@@ -167,7 +166,7 @@ impl TimerWatch {
                 timer_name(event, key),
                 nodes[*node]
             );
-            Some((ProblemKind::FailingTimer(event.clone()), text))
+            Some(Diagnostic::new(DiagnosticKind::FailingTimer(event.clone()), text))
         })
     }
 
@@ -189,12 +188,12 @@ impl TimerWatch {
 
         for (_, event) in pending {
             let text = never_ran(&event, remedy);
-            findings.note(&event, Finding { kind: Kind::NeverRan, seed, text });
+            findings.note(&event, (TimerState::NeverRan, seed, text));
         }
         for ((_, event, key), Failures { last_error, .. }) in failing {
             let text =
                 format!("{} still fails at the end of the run: {last_error}", timer_name(&event, &key));
-            findings.note(&event, Finding { kind: Kind::Failing, seed, text });
+            findings.note(&event, (TimerState::Failing, seed, text));
         }
         findings
     }

@@ -4,11 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use super::Mistake;
+use super::{Mistake, shown_name};
 use crate::{
     Value,
     harness::reply::{body_of, type_of},
-    timed::cluster::shown_name,
 };
 
 /// The number of messages between nodes that are examined, and the size of each, in bytes.

@@ -10,7 +10,11 @@ use maelstrom_check::__private::CompactSort;
 use crate::{
     Value,
     base::{envelope::TypedLine, history::History, journal::message_kind, layout::intended_role},
-    harness::possible_cause::{PossibleCause, StaleAnswer},
+    harness::{
+        checker::Verdict,
+        possible_cause::{PossibleCause, StaleAnswer},
+        record::Run,
+    },
 };
 
 /// The maximum number of kinds of messages to record. A node that sends more generates their names.
@@ -29,7 +33,7 @@ pub(crate) struct Observations {
 }
 
 /// The operations that show a wrong result.
-pub(crate) struct FailingOperations<'n> {
+struct FailingOperations<'n> {
     /// The node and the time of each.
     each: Vec<(&'n str, RangeInclusive<u64>)>,
     /// The time in which something can have caused it.
@@ -38,7 +42,7 @@ pub(crate) struct FailingOperations<'n> {
 
 impl<'n> FailingOperations<'n> {
     /// Collects the operations at these positions of a history.
-    pub(super) fn new(history: &'n History, positions: impl Iterator<Item = usize>) -> Self {
+    fn new(history: &'n History, positions: impl Iterator<Item = usize>) -> Self {
         let entries = history.outline().operations();
         let mut each = Vec::new();
         let mut are_reads = true;
@@ -143,8 +147,26 @@ impl Observations {
         self.stale.push(Stale { answer, refreshed: None });
     }
 
-    /// Returns the possible causes of a wrong result.
-    pub(crate) fn possible_causes(
+    /// Returns what may have led to the wrong results that the checkers of a run have found.
+    pub(crate) fn explain(&self, run: &Run, running: &BTreeSet<usize>) -> Vec<PossibleCause> {
+        let results = run.check_results.iter().map(|(_, result)| result);
+        let wrong: Vec<_> = results.filter(|result| result.verdict() != Verdict::Valid).collect();
+
+        // The guesses fit the failures of workloads. A property can be about anything, and checkers object to a run that it cuts short.
+        if wrong.is_empty() || run.problems.iter().any(|problem| problem.kind.is_own_property()) {
+            return Vec::new();
+        }
+
+        // The examples of a general finding show nothing about its time.
+        let evidence = wrong.iter().map(|result| result.evidence()).filter(|evidence| !evidence.is_general);
+        let indices = evidence.flat_map(|evidence| &evidence.operations);
+        let failure =
+            FailingOperations::new(&run.history, indices.filter_map(|index| run.history.position(*index)));
+
+        self.possible_causes(&run.schedule.nodes, running, &failure)
+    }
+
+    fn possible_causes(
         &self,
         nodes: &[String],
         running: &BTreeSet<usize>,

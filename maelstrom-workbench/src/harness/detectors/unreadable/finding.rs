@@ -5,7 +5,7 @@ use std::fmt;
 use super::symptom::Flaw;
 use crate::{
     base::history::without_numbers,
-    harness::record::{Warning, WarningKind},
+    harness::record::{Diagnostic, DiagnosticKind},
 };
 
 /// Something that a node could not read.
@@ -94,8 +94,8 @@ impl Finding {
         Self { weight, ..self }
     }
 
-    pub(crate) fn to_warning(&self) -> Warning {
-        Warning { text: self.to_string(), kind: WarningKind::UnseenError }
+    pub(crate) fn to_warning(&self) -> Diagnostic {
+        Diagnostic::new(DiagnosticKind::UnseenError, self.to_string())
     }
 
     fn remedy(&self) -> String {

@@ -5,7 +5,7 @@ use maelstrom_check::__private::shortened_with_size;
 /// The maximum length of a name, in characters.
 const MAX_NAME: usize = 100;
 /// The maximum length of a message in the description of a mistake, in characters.
-pub(super) const MAX_SHOWN: usize = 300;
+pub(crate) const MAX_SHOWN: usize = 300;
 
 /// Returns the beginning of a name that a node has made up.
 pub(crate) fn shown_name(name: &str) -> String {

@@ -6,7 +6,7 @@ use maelstrom_check::__private::{rule::MIN_SILENT_REQUESTS, sent_requests};
 use crate::{
     Value,
     base::history::{Kind, NO_REPLY, Operation, Process},
-    harness::record::Run,
+    harness::record::{Diagnostic, DiagnosticKind, Run},
 };
 
 /// A node that did not answer its handshake, or let most of its operations time out.
@@ -18,7 +18,7 @@ pub(crate) struct Unresponsive {
 }
 
 /// Returns the problem that nodes have served nothing in a whole run without faults.
-pub(crate) fn only_crashes(run: &Run) -> Option<String> {
+pub(crate) fn only_crashes(run: &Run) -> Option<Diagnostic> {
     // A correct node may pass on an error 13, but only if it has asked someone.
     if run.servers.sent > 0 {
         return None;
@@ -39,7 +39,9 @@ pub(crate) fn only_crashes(run: &Run) -> Option<String> {
         return None;
     }
 
-    Some(format!("all {count} requests got error 13, though there were no faults and no node sent a message"))
+    let text =
+        format!("all {count} requests got error 13, though there were no faults and no node sent a message");
+    Some(Diagnostic::new(DiagnosticKind::Silence, text))
 }
 
 /// Returns the first node that has let most of its operations time out.

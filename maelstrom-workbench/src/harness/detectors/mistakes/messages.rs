@@ -1,10 +1,9 @@
 //! Messages that arrive, but can't mean what their sender wanted.
 
-use super::Mistake;
+use super::{Mistake, shown_name};
 use crate::{
     Value,
     harness::{checker::format, reply::type_of},
-    timed::cluster::shown_name,
 };
 
 /// Finds a request that a service does not understand as it was meant.

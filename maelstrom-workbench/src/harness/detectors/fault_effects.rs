@@ -7,16 +7,15 @@ use std::collections::BTreeSet;
 use crate::{
     base::{history::Kind, layout::Roster},
     harness::{
-        nemesis::{Fault, FaultKind, LinkFaultKind, NodeChange, links_among_members},
+        nemesis::{Fault, FaultKind, LinkFaultKind, Nemesis, NodeChange, links_among_members},
         network::Network,
-        record::{Run, Warning, WarningKind},
+        record::{Diagnostic, DiagnosticKind, Run},
     },
-    timed::{cluster::transport::Transport, config::ClusterOptions},
 };
 
 /// What the steps of a run's faults have hit. The network knows which of them have hit a message.
 #[derive(Debug, Default)]
-pub(super) struct FaultEffects {
+pub(crate) struct FaultEffects {
     /// The nodes that each kind has hit, or a link of which it has blocked.
     hit: BTreeSet<(FaultKind, usize)>,
     /// The kinds of the steps that have hit no node, each with the nodes that it named.
@@ -27,11 +26,11 @@ pub(super) struct FaultEffects {
 
 impl FaultEffects {
     /// Notes what a step is about to hit.
-    pub(super) fn note(
+    pub(crate) fn note(
         &mut self,
         step: &Fault,
         roster: &Roster,
-        transport: &Transport,
+        connected_among: impl FnOnce(&[usize]) -> Vec<usize>,
         run: &Run,
         has_idled: bool,
     ) {
@@ -44,7 +43,7 @@ impl FaultEffects {
             | Fault::StartHold { held: links } => {
                 (&[], links_among_members(links, roster).flatten().collect())
             }
-            Fault::Kill { nodes } | Fault::Pause { nodes } => (nodes, transport.connected_among(nodes)),
+            Fault::Kill { nodes } | Fault::Pause { nodes } => (nodes, connected_among(nodes)),
             Fault::SetClocks { ahead_ms: clocks } => {
                 let wrong =
                     clocks.iter().filter(|(node, ahead_ms)| *ahead_ms != 0 && roster.is_member(*node));
@@ -65,11 +64,18 @@ impl FaultEffects {
     }
 
     /// Returns a warning for each unused fault.
-    pub(super) fn unused(&self, config: &ClusterOptions, roster: &Roster, network: &Network) -> Vec<Warning> {
+    pub(crate) fn unused(
+        &self,
+        nemeses: &[Nemesis],
+        is_replay: bool,
+        names: &[String],
+        roster: &Roster,
+        network: &Network,
+    ) -> Vec<Diagnostic> {
         let mut warnings = Vec::new();
 
         // A schedule takes the place of the nemeses.
-        for nemesis in config.nemeses.iter().filter(|_| config.schedule.is_none()) {
+        for nemesis in nemeses.iter().filter(|_| !is_replay) {
             if let Some(reason) = self.why_unused(nemesis.kind, nemesis.aimed_at(), roster, network) {
                 warnings.push(no_effect(
                     nemesis.kind,
@@ -81,10 +87,10 @@ impl FaultEffects {
 
         for (kind, nodes) in &self.missed {
             let has_hit_message = matches!(kind, FaultKind::Messages(_)) && network.has_hit(*kind);
-            let has_nemesis = config.nemeses.iter().any(|nemesis| nemesis.kind == *kind);
+            let has_nemesis = nemeses.iter().any(|nemesis| nemesis.kind == *kind);
 
             if !has_hit_message && !has_nemesis {
-                warnings.push(no_effect(*kind, &describe_step(*kind, nodes, &config.nodes), miss(*kind)));
+                warnings.push(no_effect(*kind, &describe_step(*kind, nodes, names), miss(*kind)));
             }
         }
         warnings
@@ -122,12 +128,12 @@ fn may_have_state(run: &Run, has_idled: bool) -> bool {
         || run.history.outline().client_operations().any(|(_, entry)| entry.kind == Kind::Ok)
 }
 
-fn no_effect(kind: FaultKind, fault: &str, reason: &str) -> Warning {
+fn no_effect(kind: FaultKind, fault: &str, reason: &str) -> Diagnostic {
     let kind = match kind {
-        FaultKind::Node(_) => WarningKind::UnusedChange,
-        _ => WarningKind::UnusedFault,
+        FaultKind::Node(_) => DiagnosticKind::UnusedChange,
+        _ => DiagnosticKind::UnusedFault,
     };
-    Warning { text: format!("{fault} had no effect: {reason}"), kind }
+    Diagnostic::new(kind, format!("{fault} had no effect: {reason}"))
 }
 
 /// Names a step: ``one `pause` of n1``.

@@ -11,11 +11,9 @@ use crate::{
     Value,
     harness::{
         network::Address,
-        record::ProblemKind,
-        recovery::{MAX_HOPS_OF_REPLY, RECOVERY_TIME},
+        record::{Diagnostic, DiagnosticKind},
         reply::body_of,
     },
-    timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
 /// The nodes and the types of requests that have been silent so far.
@@ -103,25 +101,21 @@ impl Silence {
         kinds.filter(|kind| !self.answered.contains(*kind)).collect()
     }
 
-    /// Reports the nodes, and the types of requests, that gave no reply to any of several requests.
-    pub(crate) fn report(&self, config: &ClusterOptions, recording: &mut Recording) {
-        // A short run can end during the first election, or while replies are in flight.
-        let hops = config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
-        let patience = config.time_to_recover().max(RECOVERY_TIME);
-        let Some(sent_by) = recording.now.checked_sub(patience.saturating_add(hops)) else { return };
-
-        for (silent, count) in self.silent(sent_by) {
-            let (node, text) = match silent {
+    /// Returns a problem for each node and each type of request that gave no reply to any of several requests.
+    pub(crate) fn problems(&self, sent_by: Duration, nodes: &[String]) -> Vec<Diagnostic> {
+        let problem = |(silent, count)| {
+            let (failed_node, text) = match silent {
                 Silent::Node(node) => {
-                    let name = &config.nodes[node];
+                    let name = &nodes[node];
                     (Some(name.clone()), format!("{name} did not reply to any of {count} requests"))
                 }
                 Silent::Kind(kind) => (None, format!("no node replied to any of {count} `{kind}` requests")),
             };
 
             let text = format!("{text}, though there were no faults");
-            recording.recorder().problem_of(node, ProblemKind::Silence, text);
-        }
+            Diagnostic { failed_node, ..Diagnostic::new(DiagnosticKind::Silence, text) }
+        };
+        self.silent(sent_by).into_iter().map(problem).collect()
     }
 
     /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`.

@@ -9,7 +9,10 @@ use std::{
 
 use crate::{
     base::history::History,
-    harness::checker::{ModelReplay, Options, StartModel, Verdict, check_with},
+    harness::{
+        checker::{ModelReplay, Options, StartModel, Verdict, check_with},
+        record::{Diagnostic, DiagnosticKind},
+    },
 };
 
 /// The number of replies that the messages have to change in the model. Fewer may all be explained by another order of operations.
@@ -29,7 +32,7 @@ struct Effect {
 
 impl OneWayEffects {
     /// Examines a valid history.
-    pub(super) fn observe(
+    pub(crate) fn observe(
         &self,
         start: StartModel,
         history: &History,
@@ -60,16 +63,17 @@ impl OneWayEffects {
     }
 
     /// Describes a type of message that changes the model, but that the nodes seem to ignore.
-    pub(crate) fn doubt(&self) -> Option<String> {
+    pub(crate) fn doubt(&self) -> Option<Diagnostic> {
         let effects = self.lock();
         let (kind, _) = effects
             .iter()
             .find(|(_, effect)| !effect.is_shown && effect.changed_replies >= MIN_CHANGED_REPLIES)?;
 
-        Some(format!(
+        let text = format!(
             "`{kind}` changes the replies of the model, but those of the nodes are as if each `{kind}` was lost. If its effect \
              comes late, raise `time_limit`. If the nodes may ignore it, remove its handler from the model"
-        ))
+        );
+        Some(Diagnostic::new(DiagnosticKind::IgnoredMessage, text))
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Effect>> {

@@ -1,27 +1,20 @@
 //! Whether the nodes of a test have done anything but start. If not, its properties were never tried, and its verdict is unknown.
 
 use std::{
-    fmt, mem,
+    mem,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering::Relaxed},
     },
 };
 
+use crate::harness::record::{Diagnostic, DiagnosticKind};
+
 /// Whether a handler, a timer or a task of any node has run. All runs and model checks of one test share it.
 ///
 /// Engines report these themselves, so it also covers a node that is written by hand, and the timers of gossip and replication.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Activity(Arc<AtomicBool>);
-
-/// The finding that no handler or timer has run, by its likely cause.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Idleness {
-    /// The test has no load.
-    MissingLoad,
-    /// It has one, which has reached no node.
-    UnusedLoad,
-}
 
 impl Activity {
     /// Returns the function for one engine to call after each handler.
@@ -40,19 +33,20 @@ impl Activity {
         }
     }
 
-    pub(crate) fn is_idle(&self) -> bool {
+    fn is_idle(&self) -> bool {
         !self.0.load(Relaxed)
     }
-}
 
-impl fmt::Display for Idleness {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let advice = match self {
-            Self::MissingLoad => "The test has no load: add `.load(…)`, or call the nodes in a scenario",
-            Self::UnusedLoad => {
-                "No request of the load reached a node: raise `rate` or `time_limit`, or `operations` in a model check"
-            }
+    /// Returns the diagnostic that no handler or timer has run, if none has.
+    pub(crate) fn idleness(&self, has_load: bool) -> Option<Diagnostic> {
+        let advice = if has_load {
+            "No request of the load reached a node: raise `rate` or `time_limit`, or `operations` in a model check"
+        } else {
+            "The test has no load: add `.load(…)`, or call the nodes in a scenario"
         };
-        write!(f, "no handler or timer of any node ran, so only their start was tested. {advice}")
+        let text =
+            || format!("no handler or timer of any node ran, so only their start was tested. {advice}");
+
+        self.is_idle().then(|| Diagnostic::new(DiagnosticKind::IdleNodes, text()))
     }
 }

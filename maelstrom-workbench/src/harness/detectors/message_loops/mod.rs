@@ -24,16 +24,14 @@ use std::{
 };
 
 use self::chains::{Chains, Hop, LONG_CHAIN};
-use super::Outgoing;
 use crate::{
     base::history::Kind,
     harness::{
         checker::format,
-        network::{InFlight, Network},
+        network::{InFlight, Network, Outgoing},
         record::Run,
         route::Route,
     },
-    timed::config::{ClusterOptions, RunLimits},
 };
 
 /// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
@@ -54,8 +52,19 @@ const MIN_FLOOD: u64 = 50_000;
 const ADVICE: &str =
     "pass on only what is new to a node, and check that two nodes can't forward a request to each other";
 
-#[derive(Default)]
+/// The options of a run that decide which growth is suspicious.
+pub(crate) struct LoopOptions {
+    pub(crate) nodes: usize,
+    /// The run's limit of messages. `None` if the test has lowered it, and so expects to end there.
+    pub(crate) max_messages: Option<u64>,
+    pub(crate) time_limit: Duration,
+    pub(crate) has_scenario: bool,
+    /// Whether it has a scenario or a setup.
+    pub(crate) has_scripts: bool,
+}
+
 pub(crate) struct CirclingWatch {
+    options: LoopOptions,
     chains: Chains,
     /// The ids of the messages from which on each kind of growth is checked again.
     next_multiplying_check: u64,
@@ -71,6 +80,10 @@ struct Survivors<'w> {
 }
 
 impl CirclingWatch {
+    pub(crate) fn new(options: LoopOptions) -> Self {
+        Self { options, chains: Chains::default(), next_multiplying_check: 0, next_count: 0 }
+    }
+
     /// Records a message that was just sent. Returns the reason to end the run, if there is one.
     ///
     /// `elapsed` returns the time since the main phase began, while that phase lasts.
@@ -80,16 +93,10 @@ impl CirclingWatch {
         message: &Outgoing,
         known_type: Option<&str>,
         network: &Network,
-        config: &ClusterOptions,
         elapsed: impl FnOnce() -> Option<Duration>,
     ) -> Option<String> {
         let hop = self.chains.add(message, known_type, network);
-
-        // A test that has lowered its limit expects to end there.
-        let limit = config.limits.messages;
-        if limit < RunLimits::default().messages {
-            return None;
-        }
+        let limit = self.options.max_messages?;
 
         if network.in_flight as u64 >= limit / MESSAGES_PER_IN_FLIGHT && hop.id >= self.next_multiplying_check
         {
@@ -97,8 +104,9 @@ impl CirclingWatch {
         }
 
         // A scenario may start any number of tokens, at any time.
-        if hop.id >= self.next_count.max(limit / MESSAGES_PER_SAMPLED_OF_TIMERS) && !config.scenario {
-            return self.check_piling_up(network, config, elapsed());
+        if hop.id >= self.next_count.max(limit / MESSAGES_PER_SAMPLED_OF_TIMERS) && !self.options.has_scenario
+        {
+            return self.check_piling_up(network, limit, elapsed());
         }
         None
     }
@@ -118,7 +126,7 @@ impl CirclingWatch {
     }
 
     /// Returns a warning about a run that has ended, if its messages would not have stopped.
-    pub(crate) fn warning(&self, run: &Run, network: &Network, config: &ClusterOptions) -> Option<String> {
+    pub(crate) fn warning(&self, run: &Run, network: &Network) -> Option<String> {
         if !self.chains.has_causes {
             return self.warning_without_causes(run, network);
         }
@@ -128,7 +136,7 @@ impl CirclingWatch {
             return None;
         }
 
-        let nodes = config.nodes.len();
+        let nodes = self.options.nodes;
         if survivors.are_piling_up(nodes) {
             return survivors.describe();
         }
@@ -137,7 +145,7 @@ impl CirclingWatch {
         if !survivors.outnumber_tokens(nodes) {
             survivors.heads.retain(|(hop, _)| circles_by_itself(&self.chains, hop));
         }
-        if config.has_scripts() || !survivors.follow_operations(nodes) {
+        if self.options.has_scripts || !survivors.follow_operations(nodes) {
             // Even one chain is no token if its client has waited in vain.
             let failed = failed_operations(run);
             survivors.heads.retain(|(hop, _)| {
@@ -191,24 +199,24 @@ impl CirclingWatch {
     fn check_piling_up(
         &mut self,
         network: &Network,
-        config: &ClusterOptions,
+        limit: u64,
         elapsed: Option<Duration>,
     ) -> Option<String> {
         self.next_count = network.next_id + COUNT_INTERVAL.max(network.in_flight as u64);
 
         // Chains that pile up only get faster, so a run that uses its messages sooner than its time can't finish.
         let delivered = network.next_id.saturating_sub(network.in_flight as u64);
-        let is_affordable = network.next_id < config.limits.messages / MESSAGES_PER_SAMPLED
+        let is_affordable = network.next_id < limit / MESSAGES_PER_SAMPLED
             || elapsed.is_none_or(|elapsed| {
-                u128::from(delivered).saturating_mul(config.time_limit.as_nanos())
-                    < u128::from(config.limits.messages).saturating_mul(elapsed.as_nanos())
+                u128::from(delivered).saturating_mul(self.options.time_limit.as_nanos())
+                    < u128::from(limit).saturating_mul(elapsed.as_nanos())
             });
 
         let mut survivors = Survivors::of(&self.chains, network);
         if is_affordable {
             survivors.heads.retain(|(hop, _)| hop.origin.operation.is_none());
         }
-        if survivors.are_piling_up(config.nodes.len()) { survivors.describe() } else { None }
+        if survivors.are_piling_up(self.options.nodes) { survivors.describe() } else { None }
     }
 
     fn warning_without_causes(&self, run: &Run, network: &Network) -> Option<String> {

@@ -14,6 +14,7 @@
 //! | a value in a service | explanation | the node may read it again, as another type |
 //! | … and a handler or `init` fails with either error | problem | it needed the value |
 
+mod cluster;
 mod finding;
 mod symptom;
 
@@ -23,7 +24,10 @@ use maelstrom::{Error, ErrorCode, RawMessage, RawPayload};
 use maelstrom_check::__private::{MaxLength, prefix};
 use smol_str::{SmolStr, format_smolstr};
 
-pub(crate) use self::finding::{Finding, Weight};
+pub(crate) use self::{
+    cluster::Unreadable,
+    finding::{Finding, Weight},
+};
 use self::{
     finding::Subject,
     symptom::{BadMessage, Flaw},

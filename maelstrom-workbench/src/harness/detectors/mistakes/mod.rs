@@ -11,13 +11,13 @@
 //! | `replies.rs`, `strays.rs` | replies to clients that reach no request |
 //! | `silence.rs` | requests that are never answered |
 //! | `symptoms.rs` | what only a whole run shows: nothing but crashes, mostly time-outs |
-//! | `unreadable.rs` | what nodes can't read of other versions and roles |
 //!
 //! `mistake.rs` has the description of a mistake, and its weight in the verdict.
 //!
 //! `Mistakes` is a group of detectors, each of which keeps its own state private. Three of them are visible fields of the
 //! group, because the cluster calls them directly.
 
+mod excerpts;
 mod invalid_line;
 mod messages;
 mod mistake;
@@ -25,37 +25,36 @@ mod peers;
 mod replies;
 mod silence;
 mod strays;
-pub(super) mod symptoms;
-mod unreadable;
+pub(crate) mod symptoms;
 
 use std::{mem, time::Duration};
 
 use maelstrom_check::WORKLOAD_CHECKERS;
 
-pub(super) use self::replies::ClientMessage;
-pub(crate) use self::{invalid_line::InvalidLine, mistake::Mistake, symptoms::Unresponsive};
+pub(crate) use self::{
+    excerpts::{MAX_SHOWN, shown_name},
+    invalid_line::InvalidLine,
+    mistake::Mistake,
+    replies::{ClientMessage, ClientState},
+    symptoms::Unresponsive,
+};
 use self::{
     invalid_line::InvalidLines,
     peers::PeerCalls,
     replies::Replies,
     silence::{Request, ServiceCall, Silence},
-    unreadable::Unreadable,
 };
-use super::{
-    clients::{Clients, Pending, RequestHeader},
-    faults::Faults,
-    recording::Recording,
-};
+use super::unreadable::Unreadable;
 use crate::{
     Value,
-    base::layout::Roster,
+    base::layout::Layout,
     harness::{
         network::{InFlight, Network},
-        record::Run,
+        operation::RequestHeader,
+        record::{Diagnostic, Run},
         reply::type_of,
         workload::Workload,
     },
-    timed::config::ClusterOptions,
 };
 
 /// The detectors of mistakes, and what they have found. They change nothing of a run but its problems and warnings.
@@ -63,19 +62,19 @@ pub(crate) struct Mistakes {
     /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.
     has_maelstroms_workload: bool,
     /// The mistakes so far, one of each kind.
-    pub(super) found: Vec<Mistake>,
+    pub(crate) found: Vec<Mistake>,
     /// The node that ended the run by not answering its `init` or the set-up request.
-    pub(super) timed_out_in_handshake: Option<usize>,
-    pub(super) invalid_lines: InvalidLines,
+    pub(crate) timed_out_in_handshake: Option<usize>,
+    pub(crate) invalid_lines: InvalidLines,
     peer_calls: PeerCalls,
-    pub(super) replies: Replies,
+    pub(crate) replies: Replies,
     silence: Silence,
-    pub(super) unreadable: Unreadable,
+    pub(crate) unreadable: Unreadable,
 }
 
 /// What the detectors are shown during a run.
 impl Mistakes {
-    pub(crate) fn new(config: &ClusterOptions, workload: &dyn Workload) -> Self {
+    pub(crate) fn new(nodes: &[String], layout: &Layout, workload: &dyn Workload) -> Self {
         Self {
             has_maelstroms_workload: WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload.name()),
             found: Vec::new(),
@@ -84,7 +83,7 @@ impl Mistakes {
             peer_calls: PeerCalls::default(),
             replies: Replies::default(),
             silence: Silence::default(),
-            unreadable: Unreadable::new(&config.nodes, &config.layout),
+            unreadable: Unreadable::new(nodes, layout),
         }
     }
 
@@ -112,17 +111,16 @@ impl Mistakes {
         message: ClientMessage<'_>,
         body: Option<&Value>,
         network: &Network,
-        clients: &Clients<'_>,
-        faults: &Faults,
+        client: ClientState,
     ) {
         // In other protocols than Maelstrom's, nodes may send clients messages of their own.
         let is_reply = body.and_then(type_of).is_some_and(|kind| kind.ends_with("_ok") || kind == "error");
         // The caller of a live cluster takes nothing but its reply, whatever the type of that is.
         let has_id = body.is_some_and(|body| body.get("in_reply_to").is_some());
-        let is_for_caller = clients.is_live() && (has_id || clients.is_waiting(message.client));
+        let is_for_caller = client.is_live && (has_id || client.is_waiting);
 
         if self.has_maelstroms_workload || is_reply || is_for_caller {
-            self.replies.check_stray(message, body, network, clients, faults);
+            self.replies.check_stray(message, body, network, client);
         }
     }
 
@@ -163,87 +161,53 @@ impl Mistakes {
             self.add(now, mistake.shown_by(line));
         }
     }
-
-    /// Looks for a message that was meant as the reply to a request that has timed out.
-    pub(crate) fn explain_timeout(
-        &mut self,
-        request: Pending,
-        network: &Network,
-        clients: &Clients<'_>,
-        faults: &Faults,
-        recording: &Recording,
-    ) {
-        let Pending { client, msg_id, requester, sent, .. } = request;
-        self.replies.abandon(client, msg_id);
-
-        let (node, f) = clients.node_and_function(requester, &recording.run.schedule);
-        let header = RequestHeader { client, node, msg_id };
-
-        if let Some(mistake) = self.replies.explain_timeout(header, sent, f, network, faults) {
-            self.add(recording.now, mistake);
-        }
-    }
-
-    /// Notes a message that is delivered to a node, which may be unable to read it.
-    #[inline]
-    pub(crate) fn watch_delivery(
-        &mut self,
-        message: &InFlight,
-        config: &ClusterOptions,
-        roster: &Roster,
-        network: &Network,
-    ) {
-        if self.unreadable.checks_compatibility() {
-            self.unreadable.watch_delivery(message, config, roster, network);
-        }
-    }
 }
 
 /// What the detectors report.
 impl Mistakes {
     /// Turns the mistakes into problems and warnings, when the run has ended.
-    pub(crate) fn report(&mut self, config: &ClusterOptions, recording: &mut Recording) {
+    pub(crate) fn take_diagnostics(&mut self, run: &Run, is_like_maelstrom: bool) -> Vec<Diagnostic> {
         let mut mistakes = mem::take(&mut self.found);
 
         // A repeated id can also be a wrong one, which has a mistake of its own then.
         if mistakes.is_empty() {
             mistakes.extend(self.replies.take_second_reply());
         }
-        mistake::report(mistakes, config, recording);
+        mistake::diagnostics(mistakes, run, is_like_maelstrom)
     }
 
-    /// Reports the nodes, and the types of requests, that were silent in a whole run without faults.
-    pub(crate) fn report_silence(&self, config: &ClusterOptions, recording: &mut Recording) {
+    /// Returns the nodes, and the types of requests, that were silent for longer than `timeout` in a run without faults.
+    pub(crate) fn silent(&self, now: Duration, timeout: Duration, nodes: &[String]) -> Vec<Diagnostic> {
         // Outside Maelstrom's workloads a request may rightly block, as one for a lock does.
-        if self.has_maelstroms_workload {
-            self.silence.report(config, recording);
-        }
+        let sent_by = now.checked_sub(timeout).filter(|_| self.has_maelstroms_workload);
+        sent_by.map_or_default(|sent_by| self.silence.problems(sent_by, nodes))
     }
 
     /// Warns of the types of requests that got no reply in a whole run without faults, unless something else explains it.
-    pub(crate) fn warn_of_unanswered_types(&self, config: &ClusterOptions, recording: &mut Recording) {
-        let is_explained = !self.found.is_empty() || recording.has_problems();
+    pub(crate) fn unanswered_types(&self, run: &Run) -> Vec<Diagnostic> {
+        let is_explained = !self.found.is_empty() || !run.problems.is_empty();
         if is_explained || !self.has_maelstroms_workload {
-            return;
+            return Vec::new();
         }
 
-        for kind in self.silence.unanswered_types() {
+        let warning = |kind| {
             let advice = match self.silence.call_after(kind) {
                 Some(ServiceCall { node, service }) => format!(
                     ", although {} called {service} after it got one: check that the handler gets that reply, and then replies `{kind}_ok`. \
                      It deadlocks if it waits while it holds a lock that the reply needs",
-                    config.nodes[*node]
+                    run.schedule.nodes[*node]
                 ),
                 None => format!(": add a handler that replies `{kind}_ok`, if there is none"),
             };
-            recording.remark(format!("no node replied to any `{kind}` request{advice}"));
-        }
+            Diagnostic::remark(format!("no node replied to any `{kind}` request{advice}"))
+        };
+        self.silence.unanswered_types().into_iter().map(warning).collect()
     }
 
-    pub(crate) fn unresponsive_node(&self, faults: &Faults, run: &Run) -> Option<Unresponsive> {
+    pub(crate) fn unresponsive_node(&self, run: &Run, may_have_stopped: bool) -> Option<Unresponsive> {
         match self.timed_out_in_handshake {
             Some(node) => Some(Unresponsive { node, f: None }),
-            None if faults.may_have_stopped_nodes() => None,
+            None if may_have_stopped => None,
             None => symptoms::mostly_timeouts(run),
         }
     }

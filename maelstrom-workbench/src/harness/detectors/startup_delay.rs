@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::harness::record::{Run, Warning};
+use crate::harness::record::{Diagnostic, Run};
 
 #[derive(Default)]
-pub(super) struct StartupHolds {
+pub(crate) struct StartupHolds {
     /// The nodes whose messages wait, with the time of the first.
     since: BTreeMap<usize, Duration>,
     ended: Vec<Hold>,
@@ -20,7 +20,7 @@ struct Hold {
 
 impl StartupHolds {
     #[inline]
-    pub(super) fn observe(&mut self, node: usize, now: Duration, is_holding: bool) {
+    pub(crate) fn observe(&mut self, node: usize, now: Duration, is_holding: bool) {
         if is_holding {
             self.since.entry(node).or_insert(now);
         } else if !self.since.is_empty()
@@ -31,7 +31,7 @@ impl StartupHolds {
     }
 
     /// Names the longest hold before the first problem of a run. Those that the first requests end at once do not count.
-    pub(super) fn warning(&self, run: &Run) -> Option<Warning> {
+    pub(crate) fn warning(&self, run: &Run) -> Option<Diagnostic> {
         const AT_ONCE: Duration = Duration::from_millis(10);
 
         let failure = run.problems.first()?.time;
@@ -41,7 +41,7 @@ impl StartupHolds {
         let holds = holds.filter(|hold| hold.start < failure && hold.end > run.history_start + AT_ONCE);
         let (length, node) = holds.map(|hold| (hold.end.saturating_sub(hold.start), hold.node)).max()?;
 
-        Some(Warning::remark(format!(
+        Some(Diagnostic::remark(format!(
             "the runtime held back the first messages of {} for {} ms, as it does at start-up until a node receives one",
             run.schedule.nodes[node],
             length.as_millis()

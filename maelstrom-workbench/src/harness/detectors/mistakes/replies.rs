@@ -11,11 +11,8 @@ use crate::{
     Value,
     harness::{
         network::{Address, Network},
+        operation::RequestHeader,
         reply::{body_of, type_of},
-    },
-    timed::cluster::{
-        clients::{Clients, RequestHeader},
-        faults::Faults,
     },
 };
 
@@ -28,6 +25,17 @@ pub(crate) struct ClientMessage<'l> {
     pub(crate) node: usize,
     pub(crate) client: Address,
     pub(crate) line: &'l str,
+    /// Whether the run has had a fault, which can repeat a message.
+    pub(crate) is_after_fault: bool,
+}
+
+/// The state of the client for which a message is meant.
+#[derive(Clone, Copy)]
+pub(crate) struct ClientState {
+    pub(crate) is_waiting: bool,
+    pub(crate) last_msg_id: u64,
+    /// Whether it is the caller of a live cluster.
+    pub(crate) is_live: bool,
 }
 
 /// The replies so far that have reached no request.
@@ -56,8 +64,7 @@ impl Replies {
         message: ClientMessage<'_>,
         body: Option<&Value>,
         network: &Network,
-        clients: &Clients<'_>,
-        faults: &Faults,
+        state: ClientState,
     ) {
         let ClientMessage { node, client, line, .. } = message;
         let flaw = Flaw::from_body(body);
@@ -65,23 +72,24 @@ impl Replies {
             return;
         }
 
-        // A fault can repeat a message.
-        if faults.is_empty() && repeats_id(client, &flaw, clients) && self.second_reply.is_none() {
+        let repeats_id =
+            matches!(flaw, Flaw::OtherId(id) if id > 0 && id.unsigned_abs() <= state.last_msg_id);
+        if !message.is_after_fault && repeats_id && self.second_reply.is_none() {
             let deed = format!("replied to a request of {} that had its reply", network.name(client));
             let fix = "only the first reply counts, so return after sending it";
             self.second_reply = Some(Mistake::new(node, deed, fix).shown_by(line));
         }
 
-        self.record_stray(message, flaw, clients);
+        self.record_stray(message, flaw, state);
     }
 
     /// Examines a message to a client before the run has begun, or to one that is closed.
-    pub(crate) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>, faults: &Faults) {
+    pub(crate) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>) {
         let ClientMessage { node, client, line, .. } = message;
         let is_init_ok =
             line.contains("init_ok") && body_of(line).is_some_and(|body| type_of(&body) == Some("init_ok"));
 
-        if is_init_ok && !self.answered_inits.insert((node, client)) && faults.is_empty() {
+        if is_init_ok && !self.answered_inits.insert((node, client)) && !message.is_after_fault {
             let deed = "answered its `init` twice, after which Maelstrom may stop reading it".to_owned();
             let mistake = Mistake::new(node, deed, "send one `init_ok`").shown_by(line);
             self.second_reply.get_or_insert(mistake);
@@ -89,10 +97,10 @@ impl Replies {
     }
 
     /// Records a reply whose `src` is a client as a stray.
-    pub(crate) fn check_for_unswapped(&mut self, message: ClientMessage<'_>, clients: &Clients<'_>) {
+    pub(crate) fn check_for_unswapped(&mut self, message: ClientMessage<'_>, state: ClientState) {
         // A node may forward a request under its client's name.
         if body_of(message.line).is_some_and(|body| body.get("in_reply_to").is_some()) {
-            self.record_stray(message, Flaw::Unswapped, clients);
+            self.record_stray(message, Flaw::Unswapped, state);
         }
     }
 
@@ -103,7 +111,7 @@ impl Replies {
         requested: Duration,
         f: Option<&str>,
         network: &Network,
-        faults: &Faults,
+        has_had_fault: bool,
     ) -> Option<Mistake> {
         let RequestHeader { client, node, msg_id } = header;
         let stray = self.strays.meant_for(client, node, requested)?;
@@ -115,15 +123,15 @@ impl Replies {
         let may_be_repeated = matches!(stray.flaw, Flaw::OtherId(id) if id > 0 && id.unsigned_abs() < msg_id)
             || stray.client != client;
         if may_be_repeated {
-            faults.is_empty().then_some(mistake)
+            (!has_had_fault).then_some(mistake)
         } else {
             Some(mistake.causing_timeout(f.map(str::to_owned)))
         }
     }
 
-    fn record_stray(&mut self, message: ClientMessage<'_>, flaw: Flaw, clients: &Clients<'_>) {
-        let ClientMessage { time, node, client, line } = message;
-        let was_awaited = clients.is_waiting(client);
+    fn record_stray(&mut self, message: ClientMessage<'_>, flaw: Flaw, state: ClientState) {
+        let ClientMessage { time, node, client, line, .. } = message;
+        let was_awaited = state.is_waiting;
 
         self.strays.insert(Stray { node, client, was_awaited, time, flaw, line: as_written(line) });
     }
@@ -159,9 +167,4 @@ fn describe(stray: &Stray, client: Address, msg_id: u64, network: &Network) -> (
             COPY_THE_ID,
         ),
     }
-}
-
-/// Whether a stray has the id of a request that its client has sent.
-fn repeats_id(client: Address, flaw: &Flaw, clients: &Clients<'_>) -> bool {
-    matches!(flaw, Flaw::OtherId(id) if *id > 0 && id.unsigned_abs() <= clients.last_msg_id(client))
 }

@@ -4,15 +4,12 @@ use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom_check::__private::shortened_with_size;
 
+use super::MAX_SHOWN;
 use crate::{
     base::history::Kind,
     harness::{
-        record::{Problem, ProblemKind, Run},
+        record::{Diagnostic, DiagnosticKind, Run},
         recorder::NumberedLine,
-    },
-    timed::{
-        cluster::{recording::Recording, text::MAX_SHOWN},
-        config::ClusterOptions,
     },
 };
 
@@ -64,9 +61,9 @@ impl Mistake {
     }
 
     /// Whether it explains why the set-up failed, or why a kind of operation never succeeded.
-    fn is_fatal(&self, config: &ClusterOptions, run: &Run) -> bool {
+    fn is_fatal(&self, run: &Run, is_like_maelstrom: bool) -> bool {
         run.set_up_failed
-            || !config.compat && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))
+            || !is_like_maelstrom && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))
     }
 
     pub(crate) fn text(&self, nodes: &[String]) -> String {
@@ -80,24 +77,19 @@ impl Mistake {
     }
 }
 
-/// Reports the first mistake with each fix: as a problem if any is fatal, and otherwise as a warning.
-pub(super) fn report(mistakes: Vec<Mistake>, config: &ClusterOptions, recording: &mut Recording) {
+/// Returns the first mistake with each fix: as a problem if any is fatal, and otherwise as a warning.
+pub(super) fn diagnostics(mistakes: Vec<Mistake>, run: &Run, is_like_maelstrom: bool) -> Vec<Diagnostic> {
     let (mut fatal, mut others): (Vec<_>, Vec<_>) =
-        mistakes.into_iter().partition(|mistake| mistake.is_fatal(config, &recording.run));
+        mistakes.into_iter().partition(|mistake| mistake.is_fatal(run, is_like_maelstrom));
 
     let mut fixes = BTreeSet::new();
     fatal.retain(|mistake| fixes.insert(mistake.fix));
     others.retain(|mistake| fixes.insert(mistake.fix));
 
-    // The cause comes before the time-out that it led to.
-    let problems = fatal.iter().map(|mistake| {
-        Problem::new(mistake.time, ProblemKind::Mistake(mistake.fix), mistake.text(&config.nodes))
-    });
-    recording.prepend_problems(problems.collect());
-
-    for mistake in others {
-        recording.remark(mistake.text(&config.nodes));
-    }
+    let nodes = &run.schedule.nodes;
+    let problem =
+        |it: &Mistake| Diagnostic::new(DiagnosticKind::Mistake(it.fix.into()), it.text(nodes)).at(it.time);
+    fatal.iter().map(problem).chain(others.iter().map(|it| Diagnostic::remark(it.text(nodes)))).collect()
 }
 
 /// Returns the beginning of a line, without the id that the network may have added.

@@ -6,11 +6,10 @@ use crate::{
     Value,
     base::journal::{Cause, message_type, summary},
     harness::{
-        network::{Address, InFlight, Network},
+        network::{Address, InFlight, Network, Outgoing},
         reply::body_of,
         route::{Leg, Route},
     },
-    timed::cluster::transport::Outgoing,
 };
 
 /// The number of messages that are remembered, so that a long run takes little memory.

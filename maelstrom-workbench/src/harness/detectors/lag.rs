@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::harness::{
-    record::{Lateness, MessageBytes, Run, Warning, WarningKind},
+    record::{Diagnostic, DiagnosticKind, Lateness, MessageBytes, Run},
     recovery::RECOVERY_TIME,
 };
 
@@ -26,7 +26,7 @@ struct Delays {
 
 /// The delays of a run.
 #[derive(Debug, Default)]
-pub(super) struct Lag {
+pub(crate) struct Lag {
     /// By how much the backend has missed its deadlines, by the second in which it noticed that.
     missed: BTreeMap<u64, Delays>,
     /// The longest time that a node has waited for a processor in all, with its name.
@@ -51,7 +51,7 @@ impl Delays {
 
 impl Lag {
     /// Records by how much the backend has missed a deadline.
-    pub(super) fn missed_by(&mut self, now: Duration, delay: Duration) {
+    pub(crate) fn missed_by(&mut self, now: Duration, delay: Duration) {
         if delay >= MIN_DELAY {
             let of_second = self.missed.entry(now.as_secs()).or_default();
             *of_second = of_second.and(Delays::of([delay]));
@@ -59,14 +59,14 @@ impl Lag {
     }
 
     /// Records how long a node has waited for a processor.
-    pub(super) fn starved(&mut self, node: &str, time: Duration) {
+    pub(crate) fn starved(&mut self, node: &str, time: Duration) {
         if self.starved.as_ref().is_none_or(|(longest, _)| time > *longest) {
             self.starved = Some((time, node.to_owned()));
         }
     }
 
     /// Returns what a busy machine may have done to a run of this length, whose final reads began at this time.
-    pub(super) fn lateness(&self, run: Duration, final_reads: Option<Duration>) -> Lateness {
+    pub(crate) fn lateness(&self, run: Duration, final_reads: Option<Duration>) -> Lateness {
         // A longer wait for a processor would have delayed a reply, and the run would have fallen behind.
         let is_starved = self.much_starved(run).is_some();
         let of_nodes = if is_starved { MAX_DELAY } else { Duration::ZERO };
@@ -91,7 +91,7 @@ impl Lag {
     }
 
     /// Returns the warning for a run of this length, if it fell behind. Takes the times for which its clients have waited.
-    pub(super) fn warning(&self, run: Duration, waits: &[Duration]) -> Option<String> {
+    pub(crate) fn warning(&self, run: Duration, waits: &[Duration]) -> Option<String> {
         let own = self.delays_since(Duration::ZERO);
         let of_clients = Delays::of(waits.iter().copied());
 
@@ -105,7 +105,7 @@ impl Lag {
             format!("{node} waited {:.1} s for a processor", time.as_secs_f64())
         };
 
-        let opening = Warning::FELL_BEHIND;
+        let opening = Diagnostic::FELL_BEHIND;
         Some(format!(
             "{opening}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
              close other programs"
@@ -118,7 +118,7 @@ fn is_much(time: Duration, run: Duration) -> bool {
 }
 
 /// Returns how long each operation of a run has taken.
-pub(super) fn waits_of_clients(run: &Run) -> Vec<Duration> {
+pub(crate) fn waits_of_clients(run: &Run) -> Vec<Duration> {
     let invocations = run.history.outline().invocations();
     let waits =
         invocations.filter_map(|(invocation, completion)| completion?.time.checked_sub(invocation.time));
@@ -127,14 +127,14 @@ pub(super) fn waits_of_clients(run: &Run) -> Vec<Duration> {
 }
 
 /// Returns when the final reads of a run began, by the clock of the backend.
-pub(super) fn start_of_final_reads(run: &Run) -> Option<Duration> {
+pub(crate) fn start_of_final_reads(run: &Run) -> Option<Duration> {
     let first = run.history.outline().operations().iter().find(|entry| entry.is_final)?;
 
     Some(run.history_start + Duration::from_nanos(first.time))
 }
 
 /// Adds to the warning of a run that fell behind that its own messages may be the cause.
-pub(super) fn name_storm(run: &mut Run) {
+pub(crate) fn name_storm(run: &mut Run) {
     let sent = run.servers.sent;
     let is_storm = sent >= STORM_RATE * run.duration.as_secs().max(1);
     let per_operation =
@@ -149,7 +149,7 @@ pub(super) fn name_storm(run: &mut Run) {
     );
 
     let mut warnings = run.take_warnings();
-    for warning in warnings.iter_mut().filter(|warning| warning.kind == WarningKind::FellBehind) {
+    for warning in warnings.iter_mut().filter(|warning| warning.kind == DiagnosticKind::FellBehind) {
         warning.text.push_str(&storm);
     }
     run.warn(warnings);

@@ -10,12 +10,13 @@ use crate::{
         layout::{Layout, Roster},
     },
     harness::{
+        detectors::{
+            unreadable::{Finding, Peer, Runtime, Watch, Weight},
+            unseen_errors::UnseenErrors,
+        },
         network::{InFlight, Network},
-        record::ProblemKind,
-        unreadable::{Finding, Peer, Runtime, Watch, Weight},
-        unseen_errors::UnseenErrors,
+        record::{Diagnostic, DiagnosticKind},
     },
-    timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
 /// The number of causes of each weight that are reported. Names in a path can be data, so there may be any number.
@@ -30,6 +31,8 @@ pub(crate) struct Unreadable {
     findings: BTreeMap<String, Finding>,
     /// The errors that are no findings.
     unseen: UnseenErrors,
+    /// Whether some finding is about the stored form of a value.
+    has_one_way_change: bool,
 }
 
 #[derive(Debug)]
@@ -40,32 +43,33 @@ struct WatchedNode {
 }
 
 impl Unreadable {
-    pub(super) fn new(names: &[String], layout: &Layout) -> Self {
+    pub(crate) fn new(names: &[String], layout: &Layout) -> Self {
         let watched = names.iter().filter(|_| Watch::is_needed(layout));
         let nodes = watched.map(|name| WatchedNode { watch: Watch::new(name), starts: Vec::new() });
         Self { nodes: nodes.collect(), ..Self::default() }
     }
 
-    /// Whether it looks for what nodes can't read of other versions and roles.
+    /// Notes a message that is delivered to a node, which may be unable to read it.
     #[inline]
-    pub(super) fn checks_compatibility(&self) -> bool {
-        !self.nodes.is_empty()
-    }
-
-    /// Notes a message that is delivered to a node.
-    pub(super) fn watch_delivery(
+    pub(crate) fn watch_delivery(
         &mut self,
         message: &InFlight,
-        config: &ClusterOptions,
+        layout: &Layout,
         roster: &Roster,
         network: &Network,
     ) {
+        if !self.nodes.is_empty() {
+            self.note_delivery(message, layout, roster, network);
+        }
+    }
+
+    fn note_delivery(&mut self, message: &InFlight, layout: &Layout, roster: &Roster, network: &Network) {
         let node = message.dest.0;
         let nodes = &mut self.nodes;
 
         // Until its `init`, what a node writes is still from its last process.
         if network.is_client(message.src) && message_kind(&message.line) == "init" {
-            nodes[node].watch.started(&config.layout, roster.version(node));
+            nodes[node].watch.started(layout, roster.version(node));
 
             let sender = nodes[node].watch.sender();
             nodes[node].starts.push((network.next_id, sender));
@@ -74,59 +78,55 @@ impl Unreadable {
         // The sender may have been upgraded while the message was in flight.
         let sender = network.is_node(message.src).then(|| {
             let start = nodes[message.src.0].starts.iter().rfind(|(first, _)| *first <= message.id);
-            start.map_or_else(|| Peer::new(&config.nodes[message.src.0]), |(_, sender)| sender.clone())
+            start.map_or_else(|| Peer::new(network.name(message.src)), |(_, sender)| sender.clone())
         });
         nodes[node].watch.received(&message.line, |_| sender);
     }
 
-    /// Examines a message that a node has sent.
+    /// Examines a message that a node has sent. Returns a new problem, if it shows one.
     #[inline]
     pub(crate) fn watch_message(
         &mut self,
         node: usize,
         line: TypedLine<'_>,
         runtime: Runtime,
-        recording: &mut Recording,
-    ) {
-        match self.nodes.get_mut(node).and_then(|node| node.watch.sent(line.text, runtime)) {
-            Some(finding) => self.record_finding(finding, recording),
-            None => self.unseen.sent(line),
-        }
+    ) -> Option<Diagnostic> {
+        let Some(finding) = self.nodes.get_mut(node).and_then(|node| node.watch.sent(line.text, runtime))
+        else {
+            self.unseen.sent(line);
+            return None;
+        };
+        self.record_finding(finding)
     }
 
     /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
-    pub(crate) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
+    pub(crate) fn watch_log(&mut self, node: usize, name: &str, line: &str) -> Option<Diagnostic> {
         let after_time = line.split_once(' ').map(|(_, rest)| rest);
         let text = after_time.and_then(|rest| rest.strip_prefix(name)?.strip_prefix(' ')).unwrap_or(line);
 
-        match self.nodes.get(node).and_then(|node| node.watch.logged(text)) {
-            Some(finding) => self.record_finding(finding, recording),
-            None => self.unseen.logged(name, text),
-        }
+        let Some(finding) = self.nodes.get(node).and_then(|node| node.watch.logged(text)) else {
+            self.unseen.logged(name, text);
+            return None;
+        };
+        self.record_finding(finding)
     }
 
-    /// Turns the findings that are no problems into warnings, when the run has ended.
-    pub(crate) fn report(&self, has_failed: bool, recording: &mut Recording) {
-        for finding in self.findings.values() {
-            let is_shown = match finding.weight {
-                Weight::Explanation => has_failed,
-                Weight::Warning => true,
-                Weight::Problem => false,
-            };
-            if is_shown {
-                recording.warnings.insert(finding.to_warning());
-            }
-        }
+    /// Returns the findings that are no problems, when the run has ended.
+    pub(crate) fn warnings(&self, has_failed: bool) -> Vec<Diagnostic> {
+        let is_shown = |finding: &&Finding| match finding.weight {
+            Weight::Explanation => has_failed,
+            Weight::Warning => true,
+            Weight::Problem => false,
+        };
+        let mut warnings: Vec<_> = self.findings.values().filter(is_shown).map(Finding::to_warning).collect();
 
         if has_failed {
-            for warning in self.unseen.warnings() {
-                recording.warnings.insert(warning);
-            }
+            warnings.extend(self.unseen.warnings());
         } else {
-            for warning in self.unseen.warnings_of_valid_run() {
-                recording.warnings.insert(warning);
-            }
+            warnings.extend(self.unseen.warnings_of_valid_run());
         }
+        warnings.extend(self.has_one_way_change.then(Diagnostic::one_way_change));
+        warnings
     }
 
     /// Returns the first of each kind of error that no client has seen.
@@ -134,8 +134,8 @@ impl Unreadable {
         self.unseen.firsts()
     }
 
-    fn record_finding(&mut self, finding: Finding, recording: &mut Recording) {
-        recording.run.derived.has_one_way_change |= finding.is_of_stored_form();
+    fn record_finding(&mut self, finding: Finding) -> Option<Diagnostic> {
+        self.has_one_way_change |= finding.is_of_stored_form();
 
         let cause = finding.cause();
         let findings = &self.findings;
@@ -143,7 +143,7 @@ impl Unreadable {
         let is_known = findings.get(&cause).is_some_and(|known| known.weight >= finding.weight);
         if is_known || findings.values().filter(|known| known.weight == finding.weight).count() >= MAX_CAUSES
         {
-            return;
+            return None;
         }
 
         // The node that could not read it has named both ends, which one that passes its error on may not know.
@@ -154,9 +154,11 @@ impl Unreadable {
             _ => finding,
         };
 
-        if finding.weight == Weight::Problem {
-            recording.problem(ProblemKind::Unreadable(cause.clone()), finding.to_string());
-        }
+        let is_problem = finding.weight == Weight::Problem;
+        let problem = is_problem
+            .then(|| Diagnostic::new(DiagnosticKind::Unreadable(cause.clone()), finding.to_string()));
+
         self.findings.insert(cause, finding);
+        problem
     }
 }

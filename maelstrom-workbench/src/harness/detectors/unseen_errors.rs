@@ -13,7 +13,7 @@ use maelstrom::{
 
 use crate::{
     base::{envelope::TypedLine, history::without_numbers, journal::is_client},
-    harness::record::{Warning, WarningKind},
+    harness::record::{Diagnostic, DiagnosticKind},
 };
 
 /// How the runtime's log lines about such errors begin, besides those about dropped messages.
@@ -98,8 +98,8 @@ impl UnseenErrors {
         other.kinds.into_values().for_each(|occurrences| self.add(occurrences));
     }
 
-    pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
-        let prefix = Warning::UNSEEN_ERROR;
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = Diagnostic> {
+        let prefix = Diagnostic::UNSEEN_ERROR;
         let texts = self.kinds.values().map(move |Occurrences { node, text, count }| match count - 1 {
             0 => format!("{prefix}{node}: {text}"),
             further => format!("{prefix}{node}: {text} (and {further} more like that)"),
@@ -107,13 +107,13 @@ impl UnseenErrors {
         let others =
             (self.others > 0).then(|| format!("{prefix}other places: {} more, in the logs", self.others));
 
-        texts.chain(others).map(|text| Warning { text, kind: WarningKind::UnseenError })
+        texts.chain(others).map(|text| Diagnostic::new(DiagnosticKind::UnseenError, text))
     }
 
     /// Returns the warnings that even a valid run has.
-    pub(crate) fn warnings_of_valid_run(&self) -> impl Iterator<Item = Warning> {
+    pub(crate) fn warnings_of_valid_run(&self) -> impl Iterator<Item = Diagnostic> {
         let texts = self.lost_acknowledgements.iter().cloned();
-        texts.map(|text| Warning { text, kind: WarningKind::LostAcknowledgement })
+        texts.map(|text| Diagnostic::new(DiagnosticKind::LostAcknowledgement, text))
     }
 
     fn add(&mut self, new: Occurrences) {

@@ -1,25 +1,25 @@
 //! The faults that had no effect in any of several runs.
 
-use super::{Run, Warning, WarningKind};
+use crate::harness::record::{Diagnostic, DiagnosticKind, Run};
 
 /// The warnings about unused faults and hollow properties that all runs so far have. That a fault misses in some runs is only bad luck.
 #[derive(Debug, Default)]
 pub(crate) struct UnusedFaults {
     /// `None` before the first run.
-    common: Option<Vec<Warning>>,
+    common: Option<Vec<Diagnostic>>,
 }
 
 impl UnusedFaults {
     pub(crate) fn add(&mut self, run: &Run) {
-        let common = self.common.get_or_insert_with(|| run.typed_warnings().collect());
-        common.retain(|warning| run.warnings.contains(&warning.text));
+        let common = self.common.get_or_insert_with(|| run.typed_warnings().cloned().collect());
+        common.retain(|warning| run.remarks.contains(warning));
     }
 
     /// Whether a warning of one run is worth showing for all of them.
-    pub(crate) fn confirm(&self, warning: &Warning) -> bool {
+    pub(crate) fn confirm(&self, warning: &Diagnostic) -> bool {
         let may_be_bad_luck = matches!(
             warning.kind,
-            WarningKind::UnusedFault | WarningKind::UnusedChange | WarningKind::HollowProperty
+            DiagnosticKind::UnusedFault | DiagnosticKind::UnusedChange | DiagnosticKind::HollowProperty
         );
         !may_be_bad_luck || self.common.iter().flatten().any(|it| it == warning)
     }

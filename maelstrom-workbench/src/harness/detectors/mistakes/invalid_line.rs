@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{harness::record::ProblemKind, timed::cluster::recording::Recording};
+use crate::harness::record::{Diagnostic, DiagnosticKind};
 
 /// The number of invalid lines of a node that are reported one by one.
 const MAX_REPORTED_LINES: u64 = 10;
@@ -38,13 +38,13 @@ pub(crate) struct InvalidLines(BTreeMap<String, u64>);
 
 impl InvalidLines {
     /// Counts a line of the node with this name. The first ones are problems.
-    pub(crate) fn add(&mut self, name: &str, reason: &InvalidLine, line: &str, recording: &mut Recording) {
+    pub(crate) fn add(&mut self, name: &str, reason: &InvalidLine, line: &str) -> Option<Diagnostic> {
         let count = self.0.entry(name.to_owned()).or_default();
         *count += 1;
 
-        if *count <= MAX_REPORTED_LINES {
-            recording.problem(ProblemKind::InvalidLine, format!("{name} {}", reason.describe(line)));
-        }
+        (*count <= MAX_REPORTED_LINES).then(|| {
+            Diagnostic::new(DiagnosticKind::InvalidLine, format!("{name} {}", reason.describe(line)))
+        })
     }
 
     /// Says how many lines of each node were not reported one by one.

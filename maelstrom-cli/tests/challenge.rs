@@ -15,7 +15,6 @@ use test_support::{
     lazy::{Laziness, Lazy},
     sandbox,
     sandbox::{Outcome, Sandbox},
-    stalls::reports_blocking,
 };
 
 fn main() {
@@ -151,32 +150,7 @@ fn challenge(args: &str) -> Outcome {
 fn challenge_in(sandbox: &Sandbox, args: &str) -> Outcome {
     let args = args.replace("NODE", env::current_exe().unwrap().to_str().unwrap());
     let mut command = sandbox.command(["challenge"]);
-    let outcome = sandbox::run(command.args(args.split_whitespace()).env("NODE_UNDER_TEST", ""), "");
-
-    Outcome { stdout: without_blocked_handlers(&outcome.stdout), ..outcome }
-}
-
-/// Removes the warnings that a handler has blocked, also from the count in the last line. None of these nodes blocks, but a
-/// handler seems to if a virtual machine stands still.
-fn without_blocked_handlers(stdout: &str) -> String {
-    let (blocked, others): (Vec<&str>, Vec<&str>) =
-        stdout.split_inclusive('\n').partition(|line| reports_blocking(line));
-    let blocked: BTreeSet<&str> =
-        blocked.iter().map(|line| line.trim_start_matches("warnings").trim()).collect();
-
-    let in_short = |count| match count {
-        0 => String::new(),
-        1 => " · 1 warning".to_owned(),
-        _ => format!(" · {count} warnings"),
-    };
-    let text = others.concat();
-    let count =
-        (1..100).find(|count| text.lines().last().is_some_and(|line| line.contains(&in_short(*count))));
-
-    match count {
-        Some(count) => text.replace(&in_short(count), &in_short(count - blocked.len())),
-        None => text,
-    }
+    sandbox::run(command.args(args.split_whitespace()).env("NODE_UNDER_TEST", ""), "")
 }
 
 fn all_challenges_fit_on_a_screen() {

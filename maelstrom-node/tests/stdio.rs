@@ -20,7 +20,7 @@ use std::{
 
 use maelstrom::{Context, Error, Result, oneshot};
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
-use process::{INIT, Running, TIMEOUT, node, wait, without_stalls};
+use process::{INIT, Running, TIMEOUT, node, wait, without_slow_disk};
 
 fn main() {
     if let Ok(node) = env::var("NODE_UNDER_TEST") {
@@ -43,7 +43,7 @@ fn main() {
         stdout_carries_messages_only_and_logs_have_node_and_time,
         output_of_handlers_and_child_processes_goes_to_stderr,
         output_of_handlers_goes_to_stderr_in_lock_step,
-        blocking_handlers_are_reported_once,
+        handlers_that_block_twice_are_reported_once,
         the_end_of_input_runs_shutdown_and_exits_with_0,
         the_end_of_input_ends_a_node_with_timers_and_injectors,
         the_end_of_input_without_init_exits_with_0,
@@ -199,6 +199,11 @@ impl Sleeper {
     }
 
     #[rpc]
+    fn doze(&self) {
+        thread::sleep(NAP);
+    }
+
+    #[rpc]
     fn wake(&self) {}
 
     #[every(50ms)]
@@ -257,7 +262,7 @@ fn stdout_carries_messages_only_and_logs_have_node_and_time() {
     assert!(status.success());
     assert_eq!(lines.len(), 3, "{lines:?}");
     assert!(lines.iter().all(|line| line.starts_with(r#"{"src":"n1","dest":""#)));
-    let stderr = without_stalls(&stderr);
+    let stderr = without_slow_disk(&stderr);
     let logs: Vec<&str> = stderr.lines().collect();
     assert_eq!(logs.len(), 3, "{stderr}");
     for (log, text) in
@@ -282,7 +287,7 @@ fn output_of_handlers_and_child_processes_goes_to_stderr() {
     let (lines, status, stderr) = node.finish();
     assert!(status.success());
     assert!(lines.len() == 3 && lines.iter().all(|line| line.starts_with(r#"{"src":"n1""#)), "{lines:?}");
-    assert!(without_stalls(&stderr).starts_with("got 0\nfrom a child\n"), "{stderr}");
+    assert!(without_slow_disk(&stderr).starts_with("got 0\nfrom a child\n"), "{stderr}");
 }
 
 fn output_of_handlers_goes_to_stderr_in_lock_step() {
@@ -294,14 +299,14 @@ fn output_of_handlers_goes_to_stderr_in_lock_step() {
     assert!(status.success());
     let words: Vec<_> = lines.iter().map(|line| line.split(' ').next().unwrap()).collect();
     assert_eq!(words, ["ready", "send", "ready", "send", "ready"], "{lines:?}");
-    assert_eq!(without_stalls(&stderr), "got 0\nfrom a child\n");
+    assert_eq!(without_slow_disk(&stderr), "got 0\nfrom a child\n");
 }
 
-fn blocking_handlers_are_reported_once() {
+fn handlers_that_block_twice_are_reported_once() {
     let mut node = Running::start(&mut node("sleeper"));
     node.write(INIT);
     node.line();
-    for (id, kind) in (2..).zip(["nap", "wake", "nap_later", "nap"]) {
+    for (id, kind) in (2..).zip(["nap", "wake", "nap_later", "doze", "nap", "wake", "nap_later", "nap"]) {
         node.write(&format!(r#"{{"src":"c1","dest":"n1","body":{{"type":"{kind}","msg_id":{id}}}}}"#));
         node.line();
     }
@@ -310,8 +315,9 @@ fn blocking_handlers_are_reported_once() {
     let reports = stderr.lines().map(|line| line.split_once(" n1 ").unwrap().1);
     let mut handlers: Vec<_> = reports.map(|report| report.split(" blocked ").next().unwrap()).collect();
     handlers.sort_unstable();
-    assert_eq!(handlers, ["`init`", "`nap_later`", "`nap`", "the timer `Tick`"], "{stderr}");
-    assert_eq!(without_stalls(&stderr), "", "other tests can tell these reports from the rest of a log");
+
+    // `init` and `doze` were slow only once, as any handler is when its machine is paused.
+    assert_eq!(handlers, ["`nap_later`", "`nap`", "the timer `Tick`"], "{stderr}");
 }
 
 fn the_end_of_input_runs_shutdown_and_exits_with_0() {
@@ -428,7 +434,7 @@ fn a_broken_stdout_exits_with_1_and_no_message() {
     assert_eq!(wait(&mut child).code(), Some(1));
     let mut stderr = String::new();
     child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
-    assert_eq!(without_stalls(&stderr), "");
+    assert_eq!(without_slow_disk(&stderr), "");
     drop(stdin);
 }
 
@@ -442,7 +448,7 @@ fn a_failed_handshake_exits_with_1_and_a_line_on_stderr() {
     child.stdout.take().unwrap().read_to_string(&mut stdout).unwrap();
     child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
     assert!(stdout.contains(r#""type":"error","code":14,"text":"I would rather not""#), "{stdout}");
-    assert_eq!(without_stalls(&stderr), "Error: abort (14): `init` failed: I would rather not\n");
+    assert_eq!(without_slow_disk(&stderr), "Error: abort (14): `init` failed: I would rather not\n");
     drop(stdin);
 }
 

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use test_support::Trial;
 
-use crate::process::{INIT, Running, node, wait, without_stalls};
+use crate::process::{INIT, Running, node, wait, without_slow_disk};
 
 pub(crate) fn run_node() -> Result<()> {
     maelstrom::run::<Ledger>()
@@ -258,7 +258,7 @@ fn without_a_directory_storage_is_volatile_and_a_warning_is_logged() {
         assert_eq!(look(&mut node)["log"], json!([1, 2, 3]));
         let (_, status, stderr) = node.finish();
         assert!(status.success());
-        assert_eq!(without_stalls(&stderr).lines().count(), 1, "{stderr}");
+        assert_eq!(without_slow_disk(&stderr).lines().count(), 1, "{stderr}");
         assert!(stderr.contains(" n1 storage is volatile: "), "{stderr}");
     }
 }
@@ -281,7 +281,7 @@ fn an_incomplete_write_is_removed_and_logged() {
     assert_eq!(look(&mut node)["log"], json!([1]));
     added(&mut node, 2);
     let stderr = node.finish().2;
-    assert_eq!(without_stalls(&stderr).lines().count(), 1, "{stderr}");
+    assert_eq!(without_slow_disk(&stderr).lines().count(), 1, "{stderr}");
     let text = format!(" - {} ended with an incomplete write: removed ", file.display());
     assert!(stderr.contains(&text), "{stderr}");
     let mut node = start(&data);
@@ -480,7 +480,7 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
     assert_eq!(status.code(), Some(1));
     let file = data.join("storage.wal");
     assert!(
-        without_stalls(&stderr).starts_with(&format!("Error: crash (13): writing {}: ", file.display())),
+        without_slow_disk(&stderr).starts_with(&format!("Error: crash (13): writing {}: ", file.display())),
         "{stderr}"
     );
     assert!(stderr.contains("File too large"), "{stderr}");
@@ -631,7 +631,7 @@ fn a_simulation_receives_writes_and_provides_stored_data() {
     assert!(!data.exists(), "a simulated node must not create files");
     let (_, status, stderr) = second.finish();
     assert!(status.success());
-    assert_eq!(without_stalls(&stderr), "");
+    assert_eq!(without_slow_disk(&stderr), "");
 }
 
 fn a_simulation_sets_the_wall_clock() {

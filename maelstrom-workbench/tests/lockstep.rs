@@ -109,9 +109,6 @@ impl Gossip {
         ctx: &Context<Self>,
         mut topology: BTreeMap<NodeId, Vec<NodeId>>,
     ) -> maelstrom::Result<()> {
-        if env::var_os("BLOCKS").is_some() && ctx.id() == "n0" {
-            thread::sleep(Duration::from_millis(1_100));
-        }
         self.neighbours = topology.remove(ctx.id()).unwrap_or_default();
         ctx.storage().put("neighbours", &self.neighbours)
     }
@@ -120,6 +117,9 @@ impl Gossip {
     fn broadcast(&mut self, ctx: &Context<Self>, message: u64) -> maelstrom::Result<()> {
         if env::var("ENDS_AT").is_ok_and(|value| value == message.to_string()) {
             std::process::exit(3);
+        }
+        if env::var_os("BLOCKS").is_some() && ctx.id() == "n0" {
+            thread::sleep(Duration::from_millis(110));
         }
         maelstrom::log!(ctx, "saw {message}, by its clock at {} ms", ctx.unix_time().as_millis());
         self.seen.insert(message);
@@ -338,7 +338,7 @@ fn a_handler_that_blocks_is_a_warning() {
     let (led, in_process) =
         (run_in_lockstep("gossip BLOCKS=", 0).unwrap(), in_process::<Gossip>().run_seed(0));
     assert_eq!(lines(&led), lines(&in_process));
-    let is_it = |warning: &String| warning.starts_with("`topology` blocked its node for 1");
+    let is_it = |warning: &String| warning.starts_with("`broadcast` blocked its node for ");
     assert_eq!(led.warnings.iter().filter(|warning| is_it(warning)).count(), 1, "{:?}", led.warnings);
 }
 

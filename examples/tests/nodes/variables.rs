@@ -47,9 +47,7 @@ fn further_variables_of_the_lock_step_protocol_add_their_answers() {
         node.env("MAELSTROM_LOCKSTEP", "1").env(format!("MAELSTROM_LOCKSTEP_{variable}"), value);
         let outcome = sandbox::run(&mut node, commands);
 
-        // On an overloaded machine any handler can seem to block.
-        let lines = outcome.stdout.lines().filter(|line| !line.starts_with("blocked "));
-        let answers: Vec<_> = lines.map(|line| line.split(' ').next().unwrap()).collect();
+        let answers: Vec<_> = outcome.stdout.lines().map(|line| line.split(' ').next().unwrap()).collect();
         assert_eq!(answers.join(" "), expected, "{variable}={value}: {}", outcome.stderr);
     }
 }

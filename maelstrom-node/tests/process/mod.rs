@@ -12,7 +12,6 @@ use std::{
 };
 
 use maelstrom::driver_api::SLOW_DISK_WORDS;
-use test_support::stalls::reports_blocking;
 
 /// The time-out of a test that would otherwise hang.
 pub const TIMEOUT: Duration = Duration::from_secs(200);
@@ -80,9 +79,7 @@ pub fn wait(child: &mut Child) -> ExitStatus {
     }
 }
 
-/// Removes warnings about blocking handlers and slow disks: on a busy machine, anything may be slow.
-pub fn without_stalls(stderr: &str) -> String {
-    let is_stall = |line: &str| reports_blocking(line) || line.contains(SLOW_DISK_WORDS);
-
-    stderr.split_inclusive('\n').filter(|line| !is_stall(line)).collect()
+/// Removes the warnings about a slow disk, which any test can get on a busy machine.
+pub fn without_slow_disk(stderr: &str) -> String {
+    stderr.split_inclusive('\n').filter(|line| !line.contains(SLOW_DISK_WORDS)).collect()
 }

@@ -42,8 +42,6 @@ pub mod sandbox;
 pub mod server;
 #[cfg(feature = "workbench")]
 pub mod soak;
-#[cfg(feature = "node")]
-pub mod stalls;
 pub mod time;
 #[cfg(feature = "workbench")]
 pub mod webdriver;

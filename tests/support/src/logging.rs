@@ -2,7 +2,7 @@
 
 use std::{env, io::Write, process::Command};
 
-use crate::{Trial, stalls::reports_blocking};
+use crate::Trial;
 
 /// Runs the tests, or in a child process plays its role.
 pub fn run(play: fn(&str), trials: Vec<Trial>) {
@@ -32,6 +32,6 @@ pub fn stderr_of(role: &str, rust_log: &str, lines: &str) -> Vec<String> {
     assert!(String::from_utf8(output.stdout).unwrap().lines().all(|line| line.contains("init_ok")));
 
     // The first line of a panic has the id of its thread.
-    let lines = stderr.lines().filter(|line| !reports_blocking(line) && !line.starts_with("thread '"));
+    let lines = stderr.lines().filter(|line| !line.starts_with("thread '"));
     lines.map(|line| line.trim_start_matches(|c| "0123456789:. ".contains(c)).to_owned()).collect()
 }

@@ -8,7 +8,7 @@ use std::{
 
 use maelstrom::Context;
 use maelstrom_deterministic::ClocksAndEntropy;
-use maelstrom_workbench::{Run, Simulation, checker::Verdict, nemesis::Fault};
+use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Fault};
 
 pub(super) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![
@@ -111,8 +111,8 @@ fn instant_goes_on_across_a_restart_with_a_wrong_clock() {
     simulation.run().assert_valid();
 }
 
-/// Returns a run in which a node waits in some way, and checks how long it has seen that take.
-fn run_of_wait(how: &'static str, is_right: fn(Duration) -> bool) -> Run {
+/// Lets a node wait in some way, and checks how long it has seen that take.
+fn check_wait(how: &'static str, is_right: fn(Duration) -> bool) {
     let simulation = cluster().scenario(async move |cluster| {
         let (monotonic, wall) = cluster.client("n0").wait(how).await?;
         assert!(is_right(monotonic) && is_right(wall), "{how}: {monotonic:?}, {wall:?}");
@@ -121,28 +121,35 @@ fn run_of_wait(how: &'static str, is_right: fn(Duration) -> bool) -> Run {
 
     let run = simulation.run_seed(0);
     assert_eq!(run.verdict(), Verdict::Valid, "{:?}", run.explanations());
-    run
 }
 
 fn a_step_that_waits_advances_its_clocks_by_that_time() {
     for how in ["sleep", "park", "channel", "condition"] {
-        run_of_wait(how, |time| time == WAIT);
+        check_wait(how, |time| time == WAIT);
     }
 }
 
 fn a_step_that_spins_on_the_clock_ends() {
     // The second waits until the time is exceeded, and not only reached.
     for how in ["spin", "predicate"] {
-        run_of_wait(how, |time| (WAIT..WAIT + Duration::from_micros(10)).contains(&time));
+        check_wait(how, |time| (WAIT..WAIT + Duration::from_micros(10)).contains(&time));
     }
 }
 
 fn a_step_that_waits_for_a_thread_gets_its_answer() {
-    run_of_wait("thread", |time| time.is_zero());
+    check_wait("thread", |time| time.is_zero());
 }
 
 fn a_step_that_sleeps_is_a_warning() {
-    let run = run_of_wait("long sleep", |time| time == 6 * WAIT);
+    let simulation = cluster().scenario(async |cluster| {
+        for _ in 0..2 {
+            assert_eq!(cluster.client("n0").wait("long sleep").await?, (6 * WAIT, 6 * WAIT));
+        }
+        Ok(())
+    });
+
+    let run = simulation.run_seed(0);
+    assert_eq!(run.verdict(), Verdict::Valid, "{:?}", run.explanations());
     assert!(
         run.warnings.iter().any(|warning| warning.starts_with("`wait` blocked its node")),
         "{:?}",

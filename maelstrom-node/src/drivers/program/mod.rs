@@ -88,7 +88,7 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// Input is read in blocks of up to 64 KiB, and the output for a block is written together. A lone request is answered
 /// at once. A handler that blocks or exits the process therefore delays or loses the other replies of its block. A
-/// handler that computes or waits for more than 100 ms is logged once.
+/// handler that computes or waits for more than 100 ms is logged once, when that happens for the second time.
 ///
 /// Under `maelstrom-host import`, this function only starts the node on the imported data, drops its output, and exits.
 ///

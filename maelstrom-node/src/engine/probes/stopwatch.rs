@@ -2,7 +2,7 @@
 
 use std::{
     cell::RefCell,
-    collections::BTreeSet,
+    collections::BTreeMap,
     fmt,
     rc::Rc,
     time::{Duration, Instant},
@@ -16,12 +16,13 @@ type Tick = rustix::time::Timespec;
 #[cfg(not(target_os = "linux"))]
 type Tick = std::convert::Infallible;
 
-/// Handlers that take longer are reported.
+/// A handler that takes longer than this twice is reported.
 const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 
 /// Measures the real time of handlers for a driver, and finds those that block their node for over 100 ms.
 ///
-/// The time in which a busy machine keeps the thread from running does not count.
+/// The time in which a busy machine keeps the thread from running does not count. A pause of the process or of its virtual machine
+/// can't always be distinguished from a slow handler, so a handler is only reported when it exceeds the limit for the second time.
 ///
 /// An [`Engine`](crate::engine::Engine) does not read a clock: it only calls
 /// [`EngineOptions::after_handler`](crate::engine::EngineOptions::after_handler) when a handler has returned.
@@ -41,7 +42,8 @@ const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 ///
 /// let stopwatch = Stopwatch::new();
 /// let mut engine = Engine::<Sleeper>::new((), EngineOptions::new(7).after_handler(stopwatch.observer()));
-/// for body in [r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#, r#"{"type":"rest","msg_id":2}"#] {
+/// let init = r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#;
+/// for body in [init, r#"{"type":"rest","msg_id":2}"#, r#"{"type":"rest","msg_id":3}"#] {
 ///     engine.receive(Duration::ZERO, format!(r#"{{"src":"c1","dest":"n1","body":{body}}}"#).as_bytes());
 /// }
 /// assert_eq!(stopwatch.take()[0].handler, "`rest`");
@@ -58,8 +60,18 @@ struct Measurements {
     since: Instant,
     /// The coarse clock when a handler last read the exact one.
     tick: Option<Tick>,
-    reported: BTreeSet<String>,
+    /// The handlers that have exceeded [`MAX_HANDLER_TIME`], by name.
+    slow: BTreeMap<String, SlowCalls>,
     blocking: Vec<BlockingHandler>,
+}
+
+/// How often a handler has exceeded [`MAX_HANDLER_TIME`].
+#[derive(Debug)]
+enum SlowCalls {
+    /// One call took this long, perhaps because of a pause.
+    One(Duration),
+    /// The handler has been reported.
+    Several,
 }
 
 /// A handler that has blocked its node's thread. Its `Display` says what to do about it.
@@ -67,7 +79,8 @@ struct Measurements {
 pub struct BlockingHandler {
     /// The name: `` `echo` `` for a message, `` the timer `Tick` ``, `` the event `Expire` ``, `` `init` ``.
     pub handler: String,
-    /// How long it computed or waited, in real time. Up to 10 ms before it may be included.
+    /// The real time for which the handler computed or waited, in the shorter of its first two slow calls. Up to 10 ms before that
+    /// call may be included.
     pub time: Duration,
 }
 
@@ -79,7 +92,7 @@ impl Stopwatch {
         Lap::begin(start);
 
         let measurements =
-            Measurements { since: start, tick: None, reported: BTreeSet::new(), blocking: Vec::new() };
+            Measurements { since: start, tick: None, slow: BTreeMap::new(), blocking: Vec::new() };
         Self { start, measurements: Rc::new(RefCell::new(measurements)) }
     }
 
@@ -144,9 +157,16 @@ impl Measurements {
         }
 
         let handler = handler.to_string();
-        if self.reported.insert(handler.clone()) {
-            self.blocking.push(BlockingHandler { handler, time });
-        }
+        let calls = match self.slow.get(&handler) {
+            None => SlowCalls::One(time),
+            Some(&SlowCalls::One(first)) => {
+                // The longer call may include a pause.
+                self.blocking.push(BlockingHandler { handler: handler.clone(), time: time.min(first) });
+                SlowCalls::Several
+            }
+            Some(SlowCalls::Several) => return,
+        };
+        self.slow.insert(handler, calls);
     }
 }
 
@@ -179,5 +199,33 @@ impl fmt::Display for BlockingHandler {
         };
 
         write!(f, "{culprit} blocked its node for {} ms: {advice}", self.time.as_millis())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the reports after calls that took these times, in ms.
+    fn reports(calls: &[(&str, u64)]) -> Vec<(String, u128)> {
+        let stopwatch = Stopwatch::new();
+        let mut reports = Vec::new();
+
+        for (handler, time) in calls {
+            stopwatch.measurements.borrow_mut().judge(handler, Duration::from_millis(*time));
+            reports.extend(stopwatch.take().into_iter().map(|it| (it.handler, it.time.as_millis())));
+        }
+        reports
+    }
+
+    #[test]
+    fn one_slow_call_of_each_handler_is_not_reported() {
+        assert_eq!(reports(&[("a", 60_000), ("a", 99), ("b", 60_000), ("b", 99), ("c", 100)]), []);
+    }
+
+    #[test]
+    fn the_second_slow_call_is_reported_once_with_the_shorter_time() {
+        let calls = [("a", 60_000), ("b", 100), ("a", 1), ("a", 150), ("a", 120), ("b", 60_000), ("a", 110)];
+        assert_eq!(reports(&calls), [("a".to_owned(), 150), ("b".to_owned(), 100)]);
     }
 }

@@ -106,17 +106,10 @@ fn repetitions_leave_no_trace_in_a_run() {
     let (repeated, plain) = (test.run(), test.availability(RequiredAvailability::AtLeast(0.0)).run());
     repeated.assert_valid();
 
-    let warnings = |run: &maelstrom_workbench::Run| -> Vec<String> {
-        run.warnings
-            .iter()
-            .filter(|warning| !test_support::stalls::reports_blocking(warning))
-            .cloned()
-            .collect()
-    };
     for (repeated, plain) in repeated.runs().iter().zip(plain.runs()) {
         assert_eq!(repeated.history, plain.history);
         assert_eq!((repeated.duration, repeated.servers.sent), (plain.duration, plain.servers.sent));
-        assert_eq!(warnings(repeated), warnings(plain));
+        assert_eq!(repeated.warnings, plain.warnings);
     }
 }
 

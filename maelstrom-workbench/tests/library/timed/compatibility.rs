@@ -9,7 +9,6 @@ use maelstrom::{
 };
 use maelstrom_workbench::{Bounds, Run, Simulation, checker::Verdict, nemesis::Nemesis, workload::Echo};
 use serde::{Deserialize, Serialize};
-use test_support::stalls::reports_blocking;
 
 #[derive(Serialize, Deserialize)]
 struct Entry {
@@ -141,8 +140,7 @@ fn findings(run: &Run) -> String {
     let headline = |text: &String| text.lines().next().unwrap().to_owned();
     let problems = run.problems.iter().map(|problem| format!("problem: {}\n", headline(&problem.text)));
 
-    let warnings = run.warnings.iter().filter(|warning| !reports_blocking(warning));
-    let warnings = warnings.map(|warning| format!("warning: {}\n", headline(warning)));
+    let warnings = run.warnings.iter().map(|warning| format!("warning: {}\n", headline(warning)));
     problems.chain(warnings).collect()
 }
 

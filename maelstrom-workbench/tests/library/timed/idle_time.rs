@@ -109,8 +109,11 @@ fn a_test_node_stores_no_more_in_a_year_than_in_a_minute() {
 #[test]
 fn the_time_between_steps_is_not_charged_to_a_handler() {
     let test = Simulation::<Trial>::without_model().nodes(1).scenario(async |cluster| {
-        thread::sleep(SECOND / 8);
-        Ok(cluster.client("n0").begin(SECOND, false).await?)
+        for _ in 0..2 {
+            thread::sleep(SECOND / 8);
+            cluster.client("n0").begin(SECOND, false).await?;
+        }
+        Ok(())
     });
 
     let warnings = test.run_seed(0).all_warnings().join("\n");

@@ -47,11 +47,7 @@ fn warnings(test: &Simulation<Chatty>) -> Vec<String> {
     let report = test.run();
 
     assert_eq!(report.runs()[0].verdict(), Verdict::Valid);
-    report.runs()[0]
-        .all_warnings()
-        .into_iter()
-        .filter(|it| !test_support::stalls::reports_blocking(it))
-        .collect()
+    report.runs()[0].all_warnings()
 }
 
 #[test]

@@ -157,7 +157,7 @@ fn address_space() -> Option<u64> {
 /// Returns that of the machine, or of the container.
 fn physical_memory() -> Option<u64> {
     let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024);
-    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let groups = read_lossy("/proc/self/cgroup").unwrap_or_default();
 
     machine.into_iter().chain(limit_of_groups(Path::new("/sys/fs/cgroup"), &groups)).min()
 }
@@ -176,9 +176,14 @@ fn limit_of_groups(root: &Path, groups: &str) -> Option<u64> {
 }
 
 fn number_after(file: impl AsRef<Path>, label: &str) -> Option<u64> {
-    let text = fs::read_to_string(file).ok()?;
+    let text = read_lossy(file)?;
     let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
     rest.split_whitespace().next()?.parse().ok()
+}
+
+/// Reads a file that need not be valid UTF-8. `status` has the program's name, which Linux may truncate within a character.
+fn read_lossy(file: impl AsRef<Path>) -> Option<String> {
+    fs::read(file).ok().map(String::from_utf8_lossy_owned)
 }
 
 /// Estimates the memory that a value takes outside of itself.

@@ -69,6 +69,7 @@
 //! | intercept clocks and entropy | `maelstrom-deterministic` | [`Interception`], [`NodeThreads`], [`Surroundings`], [`configured_by`], [`run_intercepted`] |
 //! | embed another async runtime | `maelstrom-tokio` | [`Embedded`], [`EmbeddedRuntime`], [`TokioLimitation`], [`own_context`], [`is_same_node`] |
 //! | find steps that block or hang | workbench | [`Stopwatch`], [`BlockingHandler`], [`own_time`], [`SLOW_DISK_WORDS`] |
+//! | read `/proc` | workbench, `run`, `maelstrom-deterministic` | [`proc_fs`] |
 //! | handle panics and signals | workbench, host, `maelstrom-tokio` | [`first_panic`], [`PanicSites`], [`is_silenced`], `ignored_signals` (on Unix) |
 //! | compile gossip outside this crate | the tests of gossip | [`steps`] |
 
@@ -205,6 +206,11 @@ pub mod own_time {
     pub use crate::base::own_time::{
         Activity, Helper, Scheduling, Wait, WorkTime, process_cpu_time, thread_cpu_time,
     };
+}
+
+/// The text files of Linux's `/proc`, which need not be valid UTF-8.
+pub mod proc_fs {
+    pub use crate::base::proc_fs::{read, stat_fields};
 }
 
 /// The first panic of a thread, which tokio would otherwise hide. Each panic hook has to [`note`](first_panic::note) its panic.

@@ -7,6 +7,7 @@ use std::{
     os::unix::fs::MetadataExt,
 };
 
+use maelstrom::driver_api::proc_fs;
 use maelstrom_workbench::__private::{input::excerpt, live::Intervention};
 
 use super::{gateway::Gateway, status};
@@ -140,8 +141,8 @@ fn first_word(line: &str) -> (&str, &str) {
 
 /// Whether stdin is this program's controlling terminal, and another job has it. Only Linux tells.
 fn is_in_background() -> Option<bool> {
-    let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
+    let stat = proc_fs::stat_fields("/proc/self")?;
+    let fields: Vec<&str> = stat.split_whitespace().collect();
     let [_state, _parent, group, _session, terminal, foreground, ..] = fields[..] else { return None };
 
     let stdin = fs::metadata("/proc/self/fd/0").ok()?.rdev();

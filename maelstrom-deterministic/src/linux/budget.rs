@@ -9,6 +9,8 @@ use std::{
     },
 };
 
+use maelstrom::driver_api::proc_fs;
+
 /// A thread takes four memory mappings, of which Linux allows 65,530 by default.
 const MAX_THREADS: usize = 4_096;
 
@@ -41,7 +43,7 @@ pub(super) fn is_exceeded() -> bool {
 }
 
 fn limit_of_user() -> Option<usize> {
-    let limits = fs::read_to_string("/proc/self/limits").ok()?;
+    let limits = proc_fs::read("/proc/self/limits")?;
     let values = limits.lines().find_map(|line| line.strip_prefix("Max processes"))?;
 
     values.split_whitespace().next()?.parse().ok()
@@ -49,7 +51,7 @@ fn limit_of_user() -> Option<usize> {
 
 /// Slurm and systemd set their limits in control groups far below the root.
 fn limit_of_container() -> Option<usize> {
-    let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
+    let groups = proc_fs::read("/proc/self/cgroup")?;
     let own = groups.lines().find_map(|line| line.strip_prefix("0::/"))?;
 
     let limit_of = |group| fs::read_to_string(Path::new("/sys/fs/cgroup").join(group).join("pids.max")).ok();

@@ -1,9 +1,8 @@
 //! The signals that this program ignores. Asking the system directly would need `unsafe`.
 
-use std::{
-    fs,
-    process::{Command, Stdio},
-};
+use std::process::{Command, Stdio};
+
+use super::proc_fs;
 
 /// Whether this signal is ignored. A program must not catch such a signal, or `nohup` would not protect it.
 pub fn is_ignored(signal: i32) -> bool {
@@ -15,7 +14,7 @@ pub fn is_ignored(signal: i32) -> bool {
 
 /// Returns a bit for each signal, on Linux.
 fn ignored_by_proc() -> Option<u128> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let status = proc_fs::read("/proc/self/status")?;
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
     u128::from_str_radix(mask.trim(), 16).ok()
 }

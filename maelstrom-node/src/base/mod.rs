@@ -11,6 +11,7 @@
 //! | [`logging`] | sends the events of the crates `log` and `tracing` to a node's log |
 //! | [`own_time`] | measures time without the delays of a busy machine |
 //! | [`plain_struct`] | serde's traits for the runtime's own records |
+//! | [`proc_fs`] | reads the files of Linux's `/proc` |
 //! | [`return_type`] | tells the macro what kind of type a handler returns |
 //! | [`first_panic`], `ignored_signals` | two facts about the running process |
 
@@ -23,6 +24,7 @@ pub(crate) mod limits;
 pub mod logging;
 pub(crate) mod own_time;
 pub(crate) mod plain_struct;
+pub(crate) mod proc_fs;
 #[allow(missing_docs, clippy::missing_errors_doc)]
 pub(crate) mod return_type;
 pub(crate) mod wire;

@@ -62,8 +62,8 @@ impl Live {
 
     /// Returns its resident memory in kB, on Linux.
     pub fn memory_kb(&self) -> Option<u64> {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).ok()?;
-        status.split_once("VmRSS:")?.1.split_whitespace().next()?.parse().ok()
+        let status = fs::read(format!("/proc/{}/status", self.child.id())).ok()?;
+        String::from_utf8_lossy(&status).split_once("VmRSS:")?.1.split_whitespace().next()?.parse().ok()
     }
 
     pub fn stop(self, signal: Signal) -> (Option<i32>, String) {

@@ -36,6 +36,8 @@ pub fn assert_gone(processes: &[Pid]) {
 
 /// Whether the process has ended, and init has not waited for it yet.
 fn is_zombie(pid: Pid) -> bool {
-    let stat = fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero())).unwrap_or_default();
-    stat.rsplit_once(')').is_some_and(|(_, state)| state.trim_start().starts_with('Z'))
+    let stat = fs::read(format!("/proc/{}/stat", pid.as_raw_nonzero())).unwrap_or_default();
+    String::from_utf8_lossy(&stat)
+        .rsplit_once(')')
+        .is_some_and(|(_, state)| state.trim_start().starts_with('Z'))
 }

@@ -5,14 +5,13 @@
 
 use std::{
     cell::Cell,
-    fs::File,
-    io::Read,
     path::Path,
     thread,
     time::{Duration, Instant},
 };
 
 use super::{Scheduling, thread_cpu_time};
+use crate::base::proc_fs;
 
 /// A lap that is younger goes on in place of a new one, which takes several system calls.
 const PRECISION: Duration = Duration::from_millis(10);
@@ -70,11 +69,8 @@ fn starved() -> Option<Duration> {
 
 /// Returns how often this thread has given up its processor in order to wait.
 fn sleeps() -> Option<u64> {
-    let mut status = [0; 4096];
-    let length = File::open("/proc/thread-self/status").ok()?.read(&mut status).ok()?;
-
-    let mut lines = str::from_utf8(&status[..length]).ok()?.lines().rev();
-    lines.find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?.trim().parse().ok()
+    let status = proc_fs::read("/proc/thread-self/status")?;
+    status.lines().rev().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?.trim().parse().ok()
 }
 
 /// Whether other threads are waiting for this one's processor.
@@ -92,6 +88,11 @@ mod tests {
     use super::*;
 
     const PAUSE: Duration = Duration::from_secs(3_600);
+
+    #[test]
+    fn the_sleeps_of_a_thread_whose_name_is_not_utf_8_are_counted() {
+        proc_fs::tests::with_invalid_name(|| assert!(sleeps().is_some()));
+    }
 
     /// A later `now` is what a thread sees after a pause of its machine.
     #[test]

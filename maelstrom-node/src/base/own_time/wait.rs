@@ -1,6 +1,8 @@
 //! The time that other threads or processes have had to answer.
 
-use std::{fs, path::Path, time::Duration};
+use std::{path::Path, time::Duration};
+
+use crate::base::proc_fs;
 
 /// The real time between two looks at the others. Most waits end before the first.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -58,9 +60,8 @@ impl Wait {
 impl Activity {
     /// Reads that of a thread from its folder in `/proc`. The folder of a process has the CPU time of all its threads.
     pub fn of(folder: &Path) -> Option<Self> {
-        // See proc_pid_stat(5). The name before the state may contain anything.
-        let line = fs::read_to_string(folder.join("stat")).ok()?;
-        let fields: Vec<&str> = line.rsplit_once(") ")?.1.split(' ').collect();
+        let fields = proc_fs::stat_fields(folder)?;
+        let fields: Vec<&str> = fields.split(' ').collect();
 
         // In user and in kernel mode, its own and that of the children which have ended.
         let mut cpu_time = Duration::ZERO;
@@ -93,6 +94,14 @@ mod tests {
     #[test]
     fn sleeping_and_spinning_count() {
         assert_eq!([of_a_minute("S", 0), of_a_minute("D", 0), of_a_minute("R", 1_000)], [60, 60, 59]);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_thread_whose_name_is_not_utf_8_has_an_activity() {
+        proc_fs::tests::with_invalid_name(|| {
+            assert!(Activity::of(Path::new("/proc/thread-self")).unwrap().wants_processor);
+        });
     }
 
     #[test]

@@ -7,7 +7,10 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::driver_api::own_time::{Activity, Scheduling, Wait};
+use maelstrom::driver_api::{
+    own_time::{Activity, Scheduling, Wait},
+    proc_fs,
+};
 use rustix::process::{Pid, RawPid, Signal, WaitId, WaitIdOptions, waitid};
 
 use crate::base::clock::AwakeInstant;
@@ -79,15 +82,29 @@ fn listed_in_proc(groups: &[Pid]) -> Vec<Activity> {
     members_of(groups).into_iter().filter_map(of_member).collect()
 }
 
-/// Returns their folders in `/proc`. `getpgid` would give the threads of the kernel a group that is no valid [`Pid`].
+/// Returns the folders in `/proc` of the processes in these groups, and of their descendants, since a wrapper such as `timeout`
+/// starts a group of its own. `getpgid` would give the threads of the kernel a group that is no valid [`Pid`].
 fn members_of(groups: &[Pid]) -> Vec<PathBuf> {
-    let is_member = |process: &PathBuf| {
-        let line = fs::read_to_string(process.join("stat")).unwrap_or_default();
-        let id = line.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(2));
-        id.is_some_and(|id| is_among(id, groups))
-    };
+    let (mut members, mut others) = (Vec::new(), Vec::new());
 
-    fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path()).filter(is_member).collect()
+    for process in fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path()) {
+        let fields = proc_fs::stat_fields(&process).unwrap_or_default();
+        let mut ids = fields.split(' ').skip(1);
+
+        match (ids.next(), ids.next()) {
+            (_, Some(group)) if is_among(group, groups) => members.push(process),
+            (Some(parent), _) => others.push((process, Path::new("/proc").join(parent))),
+            _ => {}
+        }
+    }
+
+    loop {
+        let children: Vec<_> = others.extract_if(.., |(_, parent)| members.contains(parent)).collect();
+        if children.is_empty() {
+            return members;
+        }
+        members.extend(children.into_iter().map(|(process, _)| process));
+    }
 }
 
 fn is_among(id: &str, groups: &[Pid]) -> bool {
@@ -148,6 +165,23 @@ mod tests {
         assert!(comes_to_want_processor("(while :; do :; done); :", true));
         assert!(comes_to_want_processor("sh -c 'kill -STOP $$'; :", true));
         assert!(comes_to_want_processor("sleep 600; :", false));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_program_whose_name_is_not_utf_8_is_found() {
+        let rename = r"printf 'node) \303' >/proc/$$/comm || exit";
+
+        assert!(comes_to_want_processor(&format!("{rename}; while :; do :; done"), true));
+        assert!(comes_to_want_processor(&format!("{rename}; kill -STOP $$"), true));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_program_behind_timeout_is_found() {
+        // The loop is outside of the script's group, so it has to end by itself when the script is killed.
+        let script = r#"timeout 600 sh -c "while kill -0 $$ 2>/dev/null; do :; done"; :"#;
+        assert!(comes_to_want_processor(script, true));
     }
 
     /// The script only sleeps, while its child waits for a processor each time that it wakes.

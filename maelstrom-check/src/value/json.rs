@@ -17,6 +17,10 @@ pub(crate) const MAX_DEPTH: usize = 128;
 /// The number of integers at the start of a list after which [`SimpleValue`] expects only integers.
 const LEADING_INTEGERS: usize = 16;
 
+/// With the feature `arbitrary_precision`, which any crate of a build can enable, `serde_json` passes a number that is no 64-bit
+/// integer to a visitor as a map with this key.
+const NUMBER_KEY: &str = "$serde_json::private::Number";
+
 impl FromStr for Value {
     type Err = Error;
 
@@ -116,7 +120,11 @@ impl<'de> Visitor<'de> for SimpleVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<SimpleValue, A::Error> {
         let mut fields = BTreeMap::new();
-        while let Some((key, SimpleValue(field))) = map.next_entry()? {
+        while let Some((key, SimpleValue(field))) = map.next_entry::<String, _>()? {
+            // Only the text shows whether this is a number, or an object that really has the key.
+            if key == NUMBER_KEY {
+                return Err(A::Error::custom("this may be a number"));
+            }
             if fields.insert(key, field).is_some() {
                 return Err(A::Error::custom("a key is repeated"));
             }
@@ -263,6 +271,20 @@ mod tests {
         assert!(simple.min(general).min(refused) > 500, "{simple}, {general} and {refused}");
     }
 
+    /// `.ci/soak json` runs this test with `arbitrary_precision`.
+    #[test]
+    fn numbers_differ_from_objects_with_the_key_of_serde_json() {
+        let parse = |text: &str| text.parse::<Value>().unwrap();
+
+        assert_eq!(parse("[1.5]"), Value::List(vec![Value::Float(1.5)]));
+        assert_eq!(parse("18446744073709551616"), Value::from(1_u128 << 64));
+        assert_eq!(parse("-0"), Value::from(0));
+        assert_eq!(
+            parse(&format!(r#"{{"{NUMBER_KEY}":"1.5"}}"#)),
+            Value::object([(NUMBER_KEY, "1.5".into())])
+        );
+    }
+
     #[test]
     fn simple_values_are_parsed_as_by_the_general_parser() {
         let deep = |depth| "[".repeat(depth) + &"]".repeat(depth);
@@ -277,6 +299,7 @@ mod tests {
             ("[0.1e1]", false),
             (r#"{"a": {"b": [[], {}, "\u00fc\n\ud83d\ude00"]}, "c": -1}"#, true),
             (r#"{"a": 1, "a": null}"#, false),
+            (r#"{"$serde_json::private::Number": "1.5"}"#, false),
             (&deep(127), true),
             (&deep(128), false),
         ] {

@@ -147,7 +147,7 @@ impl<T: Into<Value>> From<Option<T>> for Value {
     }
 }
 
-/// An integer beyond 64 bits becomes a float, as `serde_json` has lost its digits.
+/// An integer beyond 64 bits becomes a float, as `serde_json` has lost its digits. With its feature `arbitrary_precision`, that limit is 128 bits.
 impl From<serde_json::Value> for Value {
     fn from(value: serde_json::Value) -> Self {
         match value {

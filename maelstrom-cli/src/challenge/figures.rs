@@ -38,7 +38,8 @@ pub(super) struct Record {
     pub(super) program: Option<u32>,
     #[serde(rename = "valid?")]
     pub(super) is_valid: bool,
-    #[serde(flatten)]
+    /// Deserialized separately, because `flatten` can't read a float if `serde_json` has the feature `arbitrary_precision`.
+    #[serde(flatten, skip_deserializing)]
     pub(super) figures: Figures,
 }
 
@@ -74,7 +75,8 @@ impl Figures {
             let record: Record = serde_json::from_str(&json).ok()?;
             let is_comparable =
                 record.challenge == challenge && record.simulate == test.simulate && record.is_valid;
-            (is_comparable && record.program != own).then_some((record.figures, directory))
+            let figures = serde_json::from_str(&json).ok()?;
+            (is_comparable && record.program != own).then_some((figures, directory))
         })
     }
 }

@@ -249,6 +249,8 @@ impl Error {
         let value = serde_json::to_value(Lossless::new(&value))
             .expect("the value of an error's field can be serialized");
         self.0.fields.insert(name.to_owned(), value);
+        // Another crate may have enabled the feature `preserve_order` of `serde_json`.
+        self.0.fields.sort_keys();
         self
     }
 
@@ -525,6 +527,8 @@ impl<'de> Deserialize<'de> for Error {
         };
         fields.remove("msg_id");
         fields.remove("in_reply_to");
+        // With the feature `preserve_order` of `serde_json`, `remove` changes the order.
+        fields.sort_keys();
         Ok(Self(Box::new(Inner { code, text, fields, source: None, complaint: None, origin: None })))
     }
 }

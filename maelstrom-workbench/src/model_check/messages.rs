@@ -74,6 +74,12 @@ pub(super) struct Endpoint {
 /// The body of a request, without its `msg_id`.
 pub(super) type Body = serde_json::Map<String, serde_json::Value>;
 
+/// Returns JSON text with sorted keys, also if `serde_json` has the feature `preserve_order`. Messages are identified by their text.
+fn sorted_text(mut json: serde_json::Value) -> String {
+    json.sort_all_objects();
+    json.to_string()
+}
+
 /// A client that is about to send a request to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Sender {
@@ -211,7 +217,7 @@ impl Messages {
 
         let src = self.name(Address::Client(sender.client));
         let dest = self.name(Address::Node(sender.node));
-        let line = json!({"src": src, "dest": dest, "body": body}).to_string();
+        let line = sorted_text(json!({"src": src, "dest": dest, "body": body}));
         self.intern_as(&line, op, role).expect("both participants exist")
     }
 
@@ -224,7 +230,7 @@ impl Messages {
         let Message { src, dest, msg_id, .. } = *self.get(request);
         let (client, node) = (self.name(src), self.name(dest));
         let text = format!("no reply from {node} in time");
-        let body = json!({"type": "error", "code": 0, "text": text, "in_reply_to": msg_id});
+        let body = sorted_text(json!({"type": "error", "code": 0, "text": text, "in_reply_to": msg_id}));
 
         let line = format!(r#"{{"src":"{node}","dest":"{client}","body":{body}}}"#);
         let timeout = self.intern_as(&line, None, Role::Timeout).expect("both participants exist");

@@ -1,7 +1,8 @@
 //! Unparsed JSON text, in which every key is ordinary.
 //!
 //! Use these types for users' data. `serde_json` reserves the key [`RAW_VALUE`]: its `RawValue` refuses an object that begins
-//! with that key, and its `Value` reads such an object as something else. Any client can put the key into a map.
+//! with that key, and its `Value` reads such an object as something else. With the feature `arbitrary_precision`, `Value` reserves
+//! a second key. Any client can put these keys into a map.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -54,12 +55,14 @@ impl<'j> RawJson<'j> {
         self.0
     }
 
-    /// Parses the text into a `Value` that has exactly its keys.
+    /// Parses the text into a `Value` that has exactly its keys. They are sorted, also if `serde_json` has the feature `preserve_order`.
     ///
     /// # Errors
     /// If a `Value` can't hold one of its numbers or strings, or it is nested too deeply.
     pub fn to_value(self) -> Result<Value, Error> {
-        self.to_value_within(MAX_LEVELS)
+        let mut value = self.to_value_within(MAX_LEVELS)?;
+        value.sort_all_objects();
+        Ok(value)
     }
 
     fn to_value_within(self, levels: usize) -> Result<Value, Error> {

@@ -1,9 +1,10 @@
-//! Finds the one object that a user's `serde_json::Value` can hold, but can't read again: one whose first key is [`RAW_VALUE`].
+//! Finds the objects that a user's `serde_json::Value` can hold, but can't read again: those whose first key is [`RAW_VALUE`], or
+//! [`NUMBER`] if `serde_json` has the feature `arbitrary_precision`.
 //!
-//! The key is ordinary in any other type, so the text alone does not decide. A `Value` sorts its keys, so a client can send the
+//! Such a key is ordinary in any other type, so the text alone does not decide. A `Value` sorts its keys, so a client can send the
 //! key in second place, and have it written first.
 
-use std::any::type_name;
+use std::{any::type_name, sync::LazyLock};
 
 use serde::{
     Serialize, Serializer,
@@ -11,29 +12,48 @@ use serde::{
 };
 use serde_json::{Error, Result, Value};
 
-use super::text::{RAW_VALUE, may_have_reserved_key, raw_value};
+use super::{
+    RawJson,
+    text::{RAW_VALUE, RESERVED_PREFIX, may_have_reserved_key, raw_value},
+};
+
+/// The key of the map in which `serde_json` passes a number of arbitrary precision.
+const NUMBER: &str = "$serde_json::private::Number";
+
+/// Whether some crate of this build has enabled `arbitrary_precision`. Only then can a `Value` hold a number beyond `f64`.
+static IS_NUMBER_RESERVED: LazyLock<bool> = LazyLock::new(|| "1e999".parse::<Value>().is_ok());
 
 /// Fails if `value`, whose JSON is `json`, contains a `Value` that would be read as something else.
 ///
 /// # Errors
 /// The error names the key, and a type that can hold it.
 pub fn refuse_reserved_key<T: Serialize + ?Sized>(value: &T, json: &[u8]) -> Result<()> {
-    let has_key = json.len() > RAW_VALUE.len() && memchr::memmem::find(json, RAW_VALUE.as_bytes()).is_some();
+    let has_key =
+        json.len() > RAW_VALUE.len() && memchr::memmem::find(json, RESERVED_PREFIX.as_bytes()).is_some();
 
     if has_key { value.serialize(Search) } else { Ok(()) }
 }
 
-/// Returns whether valid JSON contains an object that begins with the key, in any spelling.
-pub(super) fn has_reserved_key(json: &str) -> bool {
+/// Fails if valid JSON contains an object that begins with a reserved key, in any spelling.
+pub(super) fn refuse_reserved_key_in(json: &str) -> Result<()> {
+    if !json.starts_with(['[', '{']) || !may_have_reserved_key(json) {
+        return Ok(());
+    }
+
     // A `RawValue` refuses exactly these objects.
-    json.starts_with(['[', '{']) && may_have_reserved_key(json) && raw_value(json).is_err()
+    if raw_value(json).is_err() {
+        return Err(reserved_key_error(RAW_VALUE));
+    }
+    if *IS_NUMBER_RESERVED && json.parse::<Value>().ok() != RawJson::from_valid(json).to_value().ok() {
+        return Err(reserved_key_error(NUMBER));
+    }
+    Ok(())
 }
 
-/// Returns the error for such an object.
 #[cold]
-pub(super) fn reserved_key_error() -> Error {
+fn reserved_key_error(key: &str) -> Error {
     Error::custom(format_args!(
-        "a `serde_json::Value` can't read an object that begins with the key `{RAW_VALUE}`: use a `BTreeMap` or a string"
+        "a `serde_json::Value` can't read an object that begins with the key `{key}`: use a `BTreeMap` or a string"
     ))
 }
 
@@ -138,8 +158,11 @@ impl ser::SerializeMap for MapSearch {
         // The standard library's maps pass `&Value` here, so a `BTreeMap<String, Value>` may have the key.
         let begins_value = std::mem::take(&mut self.is_at_start) && type_name::<V>() == type_name::<Value>();
 
-        if begins_value && serde_json::to_value(key).is_ok_and(|key| key == RAW_VALUE) {
-            return Err(reserved_key_error());
+        if begins_value
+            && let Ok(Value::String(key)) = serde_json::to_value(key)
+            && (key == RAW_VALUE || (key == NUMBER && *IS_NUMBER_RESERVED))
+        {
+            return Err(reserved_key_error(&key));
         }
         value.serialize(Search)
     }
@@ -154,5 +177,34 @@ impl ser::SerializeMap for MapSearch {
 
     fn end(self) -> Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use serde_json::json;
+
+    use super::*;
+
+    /// `.ci/soak json` runs this test with `arbitrary_precision`, and all other runs are without it.
+    #[test]
+    fn the_key_of_numbers_is_refused_only_where_a_value_would_be_read_as_another() {
+        let key_after_another = json!({"#": 1.5, NUMBER: "1.5"});
+
+        for value in
+            [json!({NUMBER: "1.5"}), json!([{"a": {NUMBER: "x"}}]), key_after_another, json!([NUMBER, 1.5])]
+        {
+            let text = value.to_string();
+            let is_readable = text.parse::<Value>().is_ok_and(|read| read == value);
+
+            assert_eq!(refuse_reserved_key(&value, text.as_bytes()).is_ok(), is_readable, "{text}");
+            assert_eq!(refuse_reserved_key_in(&text).is_ok(), is_readable, "{text}");
+            assert_eq!(RawJson::from_valid(&text).to_value().unwrap(), value);
+        }
+
+        let map = BTreeMap::from([(NUMBER, json!("1.5"))]);
+        refuse_reserved_key(&map, &serde_json::to_vec(&map).unwrap()).unwrap();
     }
 }

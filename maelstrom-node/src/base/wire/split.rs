@@ -51,7 +51,13 @@ impl SplitJson {
     pub(super) fn fields(&self) -> Result<Fields<'_>> {
         // The writer does not look into a raw value.
         if self.names.is_empty() {
-            return self.whole().deserialize_any(FieldsVisitor);
+            // With `arbitrary_precision`, `deserialize_any` would pass a float as a map.
+            let whole = self.whole();
+            return if whole == RawJson::NULL {
+                Ok(Fields::new())
+            } else {
+                whole.deserialize_map(FieldsVisitor)
+            };
         }
 
         let mut fields = Fields::new();
@@ -66,7 +72,7 @@ impl SplitJson {
     }
 }
 
-/// Collects the fields of an object in their order. `null` has none.
+/// Collects the fields of an object in their order.
 struct FieldsVisitor;
 
 impl<'de> Visitor<'de> for FieldsVisitor {
@@ -74,10 +80,6 @@ impl<'de> Visitor<'de> for FieldsVisitor {
 
     fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("an object")
-    }
-
-    fn visit_unit<E>(self) -> std::result::Result<Self::Value, E> {
-        Ok(Fields::new())
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> std::result::Result<Self::Value, A::Error> {

@@ -72,6 +72,9 @@ impl Description {
 
         let mut schema = schema.to_value();
         add_docs(&mut schema, self.docs);
+
+        // The text must not change when another crate enables the feature `preserve_order` of `serde_json`.
+        schema.sort_all_objects();
         schema
     }
 

@@ -76,14 +76,18 @@ impl Description {
         add_docs(&mut info, self.docs);
 
         // The server that has served the document also takes the calls, and asks for no login.
-        json!({
+        let mut document = json!({
             "openapi": "3.1.0",
             "info": info,
             "servers": [{"url": "/"}],
             "security": [],
             "paths": paths,
             "components": {"schemas": schemas},
-        })
+        });
+
+        // The text must not change when another crate enables the feature `preserve_order` of `serde_json`.
+        document.sort_all_objects();
+        document
     }
 
     fn operation(

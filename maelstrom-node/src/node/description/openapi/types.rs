@@ -93,7 +93,10 @@ impl Positions {
 
 impl Definitions {
     fn take(generator: &mut SchemaGenerator) -> Self {
-        let schemas = generator.take_definitions(true);
+        // Names depend on the order of keys, which the feature `preserve_order` of `serde_json` would change.
+        let mut schemas = generator.take_definitions(true);
+        schemas.sort_keys();
+        schemas.values_mut().for_each(Value::sort_all_objects);
 
         // Only the id tells the type arguments and the module of a nested type, and schemars shows ids only through `Debug`.
         // An entry looks like `SchemaUid("shop::Page<string>", Serialize): "Page2"`.

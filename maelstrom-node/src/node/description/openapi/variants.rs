@@ -46,7 +46,7 @@ pub(super) fn tag_field(schema: &Value) -> Option<String> {
         let values: Option<BTreeSet<&str>> = forms.iter().map(|form| tag(form, field)).collect();
         values.is_some_and(|values| values.len() > 1 || forms.len() == 1)
     };
-    forms.first()?["properties"].as_object()?.keys().find(is_tag).cloned()
+    forms.first()?["properties"].as_object()?.keys().filter(is_tag).min().cloned()
 }
 
 /// Returns what tells a variant from the others: a constant, or else the one field that they don't all have.
@@ -54,7 +54,8 @@ pub(super) fn name_of_variant<'v>(variant: &'v Value, variants: &[Value]) -> Opt
     let is_own = |(name, schema): &(&String, &Value)| {
         variants.len() == 1 || variants.iter().any(|other| other["properties"][name] != **schema)
     };
-    let own: Vec<_> = variant["properties"].as_object()?.iter().filter(is_own).collect();
+    let mut own: Vec<_> = variant["properties"].as_object()?.iter().filter(is_own).collect();
+    own.sort_by_key(|(name, _)| *name);
 
     let constant = own.iter().find_map(|(_, schema)| schema["const"].as_str());
     constant.or_else(|| (own.len() == 1).then(|| own[0].0.as_str()))

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, splits, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, hosts, nats, machines, clients, data, editor, tutorial, benchmarks, limits, lints, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, splits, gossip, reliable, durable, replicated, upgrade, states, libraries, tokio, hosts, nats, machines, clients, data, editor, tutorial, benchmarks, limits, json, lints, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -11,8 +11,9 @@ use super::{
     runner::engine,
 };
 use crate::{
+    fuzzing::{FailingSeries, GuidedSearch, Interruption, Subject},
     harness::{
-        derived::{FailingSeries, GuidedSearch, Interruption, Outcomes, Subject},
+        derived::Outcomes,
         detectors::durable_timers::TimerFindings,
         nemesis::{FaultKind, Nemesis},
         node::NodeStart,

@@ -18,7 +18,8 @@ use crate::{
         input::read_regular,
         terminal::{harmless, warn_visibly},
     },
-    harness::derived::{GuidedSearch, Interruption, Outcomes, RecordFile, Subject},
+    fuzzing::{GuidedSearch, Interruption, RecordFile, Subject},
+    harness::derived::Outcomes,
     timed::search::Coverage,
 };
 

@@ -9,15 +9,25 @@ use std::{
 use proc_macro2::{TokenStream, TokenTree};
 
 /// From the bottom up.
-const LAYERS: [&str; 9] =
-    ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "simulation", "public"];
+const LAYERS: [&str; 10] = [
+    "base",
+    "harness",
+    "timed",
+    "report",
+    "diagnosis",
+    "model_check",
+    "fuzzing",
+    "programs",
+    "simulation",
+    "public",
+];
 
 /// The layers of the runtime, from the bottom up.
 const RUNTIME_LAYERS: [&str; 9] =
     ["base", "storage", "delivery", "shared_state", "task", "node", "engine", "drivers", "gossip"];
 
 /// The layers that are one module, split into files. The others consist of modules.
-const SINGLE_MODULES: [&str; 3] = ["diagnosis", "simulation", "public"];
+const SINGLE_MODULES: [&str; 4] = ["diagnosis", "fuzzing", "simulation", "public"];
 
 /// What the root of the crate has from `maelstrom-check`.
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
@@ -120,13 +130,13 @@ fn no_modules_of_a_layer_use_each_other_in_a_cycle() {
 
 #[test]
 fn each_crate_consists_of_its_layers() {
-    for (sources, layers) in [(sources(), LAYERS), (runtime_sources(), RUNTIME_LAYERS)] {
+    for (sources, layers) in [(sources(), &LAYERS[..]), (runtime_sources(), &RUNTIME_LAYERS[..])] {
         let mut folders: BTreeSet<String> =
             sources.iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
         // It has only documentation.
         folders.remove("annotations");
 
-        assert_eq!(folders, layers.map(str::to_owned).into());
+        assert_eq!(folders, layers.iter().copied().map(str::to_owned).collect());
     }
 }
 

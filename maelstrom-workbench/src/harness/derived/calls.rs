@@ -38,11 +38,11 @@ pub(crate) struct Caller {
 
 /// A call as the guided phase makes it.
 #[derive(Clone, Debug)]
-pub(super) struct Call {
-    pub(super) number: u64,
-    pub(super) kind: String,
+pub(crate) struct Call {
+    pub(crate) number: u64,
+    pub(crate) kind: String,
     /// An object, with links.
-    pub(super) fields: Value,
+    pub(crate) fields: Value,
 }
 
 #[derive(Clone, Debug)]
@@ -96,7 +96,7 @@ impl DerivedCalls {
     }
 
     /// Returns the next call for a client that has any number of calls open. Each then counts as a worker.
-    pub(super) fn next_call(&mut self, caller: Caller, random: &mut Stream) -> Call {
+    pub(crate) fn next_call(&mut self, caller: Caller, random: &mut Stream) -> Call {
         self.count += 1;
 
         let (op, _) = self.draw_request(Caller { worker: worker_of(self.count), ..caller }, random);
@@ -104,7 +104,7 @@ impl DerivedCalls {
     }
 
     /// Learns from the reply to such a call, which is `None` for an error.
-    pub(super) fn ended(&mut self, call: &Call, reply: Option<&Value>) {
+    pub(crate) fn ended(&mut self, call: &Call, reply: Option<&Value>) {
         match reply {
             Some(reply) => self.succeeded(worker_of(call.number), reply),
             None => _ = self.open.remove(&worker_of(call.number)),
@@ -112,7 +112,7 @@ impl DerivedCalls {
     }
 
     /// Lets the next call draw another style.
-    pub(super) fn forget_style(&mut self) {
+    pub(crate) fn forget_style(&mut self) {
         self.style = None;
     }
 

@@ -30,7 +30,7 @@ const FORMATS: [(&[&str], &[&str]); 22] = [
 pub(super) const SUFFIXES: [&str; 8] = ["a", "b", "1", "2", "001", "0001", "0002", "000001"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Format(usize);
+pub(crate) struct Format(usize);
 
 impl Format {
     pub(super) const LETTER: Self = Self(0);

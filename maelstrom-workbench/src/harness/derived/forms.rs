@@ -8,13 +8,13 @@ use crate::{Value, base::random::hash};
 
 /// Tells the node's own words from the texts that its clients have made up.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Vocabulary {
+pub(crate) struct Vocabulary {
     of_clients: BTreeSet<u64>,
 }
 
 impl Vocabulary {
     /// Notes the texts and the keys of a request, except the `declared` names of fields and variants.
-    pub(super) fn add_request(&mut self, value: &Value, declared: &BTreeSet<String>) {
+    pub(crate) fn add_request(&mut self, value: &Value, declared: &BTreeSet<String>) {
         let mut add = |text: &str| {
             if has_only_letters(text) && !declared.contains(text) {
                 self.of_clients.insert(hash_without_case(text));
@@ -37,13 +37,13 @@ impl Vocabulary {
     }
 
     /// Returns the hash of a text that is one of the node's own words.
-    pub(super) fn word(&self, text: &str) -> Option<u64> {
+    pub(crate) fn word(&self, text: &str) -> Option<u64> {
         let hash = has_only_letters(text).then(|| hash_without_case(text))?;
         (!self.of_clients.contains(&hash)).then_some(hash)
     }
 
     /// Returns the hash of a value's form.
-    pub(super) fn form(&self, value: &Value) -> u64 {
+    pub(crate) fn form(&self, value: &Value) -> u64 {
         match value {
             Value::Null => 1,
             Value::Bool(flag) => 2 + u64::from(*flag),
@@ -81,7 +81,7 @@ impl Vocabulary {
 }
 
 /// Combines hashes and small numbers, in the same way on every machine.
-pub(super) fn mix<const N: usize>(parts: [u64; N]) -> u64 {
+pub(crate) fn mix<const N: usize>(parts: [u64; N]) -> u64 {
     parts.into_iter().fold(1, |all: u64, part| {
         (all.rotate_left(23) ^ part).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29)
     })

@@ -25,21 +25,21 @@ use crate::{Value, harness::panics};
 pub(crate) type ReadParameter = for<'m> fn(parameters::Parameter<'_, 'm>, Input<'m>) -> Result<(), Refusal>;
 
 #[derive(Debug)]
-pub(super) struct Handler {
+pub(crate) struct Handler {
     /// The type of its requests, with the prefixes of parts.
-    pub(super) kind: String,
-    pub(super) words: Words,
+    pub(crate) kind: String,
+    pub(crate) words: Words,
     pub(super) message: ClientMessage,
-    pub(super) parameters: Vec<Parameter>,
+    pub(crate) parameters: Vec<Parameter>,
     read: ReadParameter,
 }
 
 #[derive(Debug)]
-pub(super) struct Parameter {
+pub(crate) struct Parameter {
     index: usize,
-    pub(super) name: Name,
-    pub(super) shape: Shape,
-    pub(super) presence: Presence,
+    pub(crate) name: Name,
+    pub(crate) shape: Shape,
+    pub(crate) presence: Presence,
     /// Whether the test lists its values.
     pub(super) is_given: bool,
 }
@@ -55,19 +55,19 @@ impl Handler {
     }
 
     /// A value at which the type panics is not refused: the run is to show that panic.
-    pub(super) fn refusal(&self, parameter: &Parameter, value: &Value) -> Option<Refusal> {
+    pub(crate) fn refusal(&self, parameter: &Parameter, value: &Value) -> Option<Refusal> {
         panics::catch(|| self.decode(parameter.index, value)).ok()?.err()
     }
 
-    pub(super) fn returns_value(&self) -> bool {
+    pub(crate) fn returns_value(&self) -> bool {
         self.message.handled.reply.as_ref().is_some_and(|reply| !reply.fields.is_empty())
     }
 
-    pub(super) fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         is_read(&self.message)
     }
 
-    pub(super) fn replies_at_once(&self) -> bool {
+    pub(crate) fn replies_at_once(&self) -> bool {
         self.message.signature != Signature::Other
     }
 

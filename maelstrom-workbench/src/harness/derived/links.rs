@@ -76,7 +76,7 @@ impl Replies {
         }
     }
 
-    pub(super) fn insert(&mut self, call: u64, reply: &Value) {
+    pub(crate) fn insert(&mut self, call: u64, reply: &Value) {
         self.by_call.insert(call.cast_signed(), reply.clone());
     }
 
@@ -116,12 +116,12 @@ impl Replies {
         Some(link(call.try_into().ok()?, &path, &value).into())
     }
 
-    pub(super) fn follow_links(&self, value: &mut Value) {
+    pub(crate) fn follow_links(&self, value: &mut Value) {
         replace_texts(value, &|text| self.target(text));
     }
 
     /// Returns the value of a text that is a link, or is escaped.
-    pub(super) fn target(&self, text: &str) -> Option<Value> {
+    pub(crate) fn target(&self, text: &str) -> Option<Value> {
         if text.starts_with("@@") {
             return Some(text[1..].into());
         }
@@ -140,13 +140,13 @@ impl Replies {
 }
 
 /// Returns a plain value as a numbered call has it.
-pub(super) fn escaped(mut value: Value) -> Value {
+pub(crate) fn escaped(mut value: Value) -> Value {
     replace_texts(&mut value, &|text| text.starts_with('@').then(|| format!("@{text}").into()));
     value
 }
 
 /// Replaces each link by what follows from its text, the number of its call, and its path.
-pub(super) fn replace_links(value: &mut Value, replacement: &dyn Fn(&str, u64, &str) -> Value) {
+pub(crate) fn replace_links(value: &mut Value, replacement: &dyn Fn(&str, u64, &str) -> Value) {
     replace_texts(value, &|text| {
         Some(replacement(text, Link::read(text)?.call.try_into().ok()?, path_of(text)))
     });
@@ -213,7 +213,7 @@ fn child<'v>(value: &'v Value, step: &str) -> Option<&'v Value> {
 }
 
 /// Gives an operation the number by which links name its reply.
-pub(super) fn numbered(op: Op, call: u64) -> Op {
+pub(crate) fn numbered(op: Op, call: u64) -> Op {
     let mut fields = if let Value::Object(fields) = op.value { fields } else { BTreeMap::new() };
     fields.insert(NUMBER.to_owned(), call.into());
 
@@ -226,7 +226,7 @@ pub(super) fn is_step(field: &str) -> bool {
 }
 
 /// Returns the link to a value. Each step of the path begins with a slash.
-pub(super) fn link(call: u64, path: &str, value: &Value) -> String {
+pub(crate) fn link(call: u64, path: &str, value: &Value) -> String {
     format!("@{call}{path}|{value}")
 }
 

@@ -16,18 +16,18 @@ const PRIORITY_AFTER_FOLLOW_UP: f64 = 0.75;
 
 /// A number or a text of a call.
 #[derive(Clone, Debug)]
-pub(super) struct Known {
-    pub(super) name: Words,
+pub(crate) struct Known {
+    pub(crate) name: Words,
     /// For a value that is called `id` or has no name, the words of its handler and of the fields around it.
-    pub(super) owner: Words,
-    pub(super) value: Value,
+    pub(crate) owner: Words,
+    pub(crate) value: Value,
     /// The link to its reply, if the node has made it.
-    pub(super) link: Option<Rc<str>>,
+    pub(crate) link: Option<Rc<str>>,
 }
 
 impl Known {
     /// Whether a field may mean it, as `order` may mean the `id` of `create_order`, or `attempt` the `attempts` of a job.
-    pub(super) fn suits(&self, field: Words) -> bool {
+    pub(crate) fn suits(&self, field: Words) -> bool {
         suits(self.name, self.owner, field)
     }
 }
@@ -55,7 +55,7 @@ pub(super) struct EarlierCall {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Memory {
+pub(crate) struct Memory {
     pub(super) calls: Vec<EarlierCall>,
     /// The number of calls so far. It varies what is kept, without a draw from the seed.
     count: usize,
@@ -105,7 +105,7 @@ impl Memory {
     }
 
     /// Returns the numbers and texts within a value, with their paths. Of a list, it takes one element, or all of a short one.
-    pub(super) fn leaves(&self, value: &Value, handler: Words) -> Vec<(String, Known)> {
+    pub(crate) fn leaves(&self, value: &Value, handler: Words) -> Vec<(String, Known)> {
         let mut search = Leaves { found: Vec::new(), path: String::new(), turn: self.count };
         search.visit(value, "", handler);
         search.found

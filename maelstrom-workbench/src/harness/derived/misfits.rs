@@ -13,10 +13,10 @@ use crate::{
     },
 };
 
-pub(super) struct Misfit {
-    pub(super) text: String,
+pub(crate) struct Misfit {
+    pub(crate) text: String,
     /// Whether the type refuses only this value. The load itself sometimes draws such a value.
-    pub(super) is_of_value: bool,
+    pub(crate) is_of_value: bool,
 }
 
 impl DerivedLoad {
@@ -53,7 +53,7 @@ impl DerivedLoad {
     }
 }
 
-pub(super) fn misfit(handler: &Handler, request: &Value) -> Option<Misfit> {
+pub(crate) fn misfit(handler: &Handler, request: &Value) -> Option<Misfit> {
     let declared = handler.message.handled.message.fields;
     let mut fields = if let Value::Object(fields) = request { fields.clone() } else { BTreeMap::new() };
 

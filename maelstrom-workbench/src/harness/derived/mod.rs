@@ -10,31 +10,27 @@
 //! | in a run | [`memory`], [`links`] | the values of earlier calls, and how a schedule names them |
 //! | at the end | [`outcomes`], [`successes`], [`forms`], [`stalls`] | what each handler has done |
 //! | at the end | [`assessment`], [`misfits`] | what was not tested |
-//! | after the runs | [`guided`] | the search that goes on from new states |
-//! | on request | [`recorded`] | the series that a test compares with a file |
 
 mod arguments;
 mod assessment;
-mod calls;
+pub(crate) mod calls;
 mod formats;
-mod forms;
-mod guided;
-mod handler;
+pub(crate) mod forms;
+pub(crate) mod handler;
 mod hints;
 mod inference;
 mod input;
-mod links;
+pub(crate) mod links;
 mod literals;
-mod memory;
-mod misfits;
-mod name;
+pub(crate) mod memory;
+pub(crate) mod misfits;
+pub(crate) mod name;
 mod omitted_field;
 mod outcomes;
-mod recorded;
 mod scalars;
-mod shape;
+pub(crate) mod shape;
 mod stalls;
-mod style;
+pub(crate) mod style;
 mod successes;
 mod tokens;
 
@@ -45,13 +41,11 @@ use maelstrom::driver_api::Messages;
 pub(crate) use self::{
     assessment::Assessment,
     calls::{Caller, DerivedCalls},
-    guided::{FailingSeries, GuidedSearch, Interruption, Subject},
     handler::ReadParameter,
     hints::{Allowance, Hints},
     links::Replies,
     omitted_field::field_omitted_by_debug,
     outcomes::Outcomes,
-    recorded::RecordFile,
 };
 use self::{
     formats::Format,
@@ -68,14 +62,14 @@ pub(crate) struct DerivedLoad {
     /// The number of the test's other loads.
     written_loads: usize,
     /// The types of messages that only those loads may send.
-    skipped: BTreeSet<String>,
+    pub(crate) skipped: BTreeSet<String>,
     /// The methods that only peers, events and timers reach.
     internal_handlers: BTreeSet<String>,
     literals: Literals,
     /// The names of the parameters, and of their fields and variants.
-    declared_words: BTreeSet<String>,
+    pub(crate) declared_words: BTreeSet<String>,
     /// Handlers are named by the types of their messages here.
-    allowed: BTreeSet<(Allowance, String)>,
+    pub(crate) allowed: BTreeSet<(Allowance, String)>,
     /// The first version of the node.
     node: &'static Messages,
     is_alone: bool,
@@ -137,11 +131,11 @@ impl DerivedLoad {
         fields.map(|(_, field)| field.clone()).collect()
     }
 
-    fn handlers(&self) -> impl Iterator<Item = &Handler> {
+    pub(crate) fn handlers(&self) -> impl Iterator<Item = &Handler> {
         self.versions.iter().flatten()
     }
 
-    fn is_one_way(&self, kind: &str) -> bool {
+    pub(crate) fn is_one_way(&self, kind: &str) -> bool {
         self.handlers().any(|handler| handler.kind == kind && handler.message.handled.reply.is_none())
     }
 

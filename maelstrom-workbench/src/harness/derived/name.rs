@@ -8,9 +8,9 @@ const OF_TIMESTAMPS: [&str; 8] = ["at", "unix", "deadline", "until", "due", "tim
 
 /// The name of a parameter, or of a field within one.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Name {
-    pub(super) text: &'static str,
-    pub(super) words: Words,
+pub(crate) struct Name {
+    pub(crate) text: &'static str,
+    pub(crate) words: Words,
     /// The format that it suggests for a text.
     pub(super) format: Option<Format>,
     pub(super) is_in_milliseconds: bool,
@@ -19,7 +19,7 @@ pub(super) struct Name {
 
 /// The words of a name, as a Bloom filter, since each draw compares many names. A false match only costs a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Words(u128);
+pub(crate) struct Words(u128);
 
 impl Name {
     pub(super) fn new(text: &'static str) -> Self {
@@ -38,7 +38,7 @@ impl Name {
 
 impl Words {
     /// Splits a name in any case. A plural counts as its singular.
-    pub(super) fn of(name: &str) -> Self {
+    pub(crate) fn of(name: &str) -> Self {
         let mut words = Self::default();
         let mut word = smallvec::SmallVec::<u8, 24>::new();
         let mut follows_lowercase = false;

@@ -88,7 +88,7 @@ impl Outcomes {
     }
 
     /// Returns whether the reply says no.
-    pub(super) fn add_success(&mut self, kind: &str, reply: &Value, load: &DerivedLoad) -> bool {
+    pub(crate) fn add_success(&mut self, kind: &str, reply: &Value, load: &DerivedLoad) -> bool {
         let returns_value = load.handlers().any(|it| it.kind == kind && it.returns_value());
         self.calls.entry(kind.to_owned()).or_default().successes.add(reply, returns_value)
     }
@@ -107,7 +107,7 @@ impl Outcomes {
         self.names_of_writes.iter().any(|(name, owner)| suits(*name, *owner, field))
     }
 
-    pub(super) fn add_fact(&mut self, fact: (String, Fact), seed: u64, text: &str) {
+    pub(crate) fn add_fact(&mut self, fact: (String, Fact), seed: u64, text: &str) {
         if self.facts.get(&fact).is_none_or(|(lowest, known)| (seed, text) < (*lowest, known)) {
             self.facts.insert(fact, (seed, text.to_owned()));
         }

@@ -7,7 +7,7 @@ use crate::Value;
 
 /// A set of JSON values. A type may still refuse some of them, as a range does whose end is before its start.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Shape {
+pub(crate) enum Shape {
     /// The type has read none of the samples. Only a reply can tell a value.
     Unknown,
     Exactly(Value),
@@ -27,15 +27,15 @@ pub(super) enum Shape {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Integers {
+pub(crate) struct Integers {
     pub(super) min: i128,
     pub(super) max: i128,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Field {
-    pub(super) name: Name,
-    pub(super) shape: Shape,
+pub(crate) struct Field {
+    pub(crate) name: Name,
+    pub(crate) shape: Shape,
 }
 
 impl Shape {
@@ -62,7 +62,7 @@ impl Shape {
     }
 
     /// Returns one of its values, if any is known.
-    pub(super) fn example(&self) -> Option<Value> {
+    pub(crate) fn example(&self) -> Option<Value> {
         self.example_near(1)
     }
 
@@ -129,7 +129,7 @@ impl Shape {
     }
 
     /// Whether a number or a text of an earlier call may be one of its values.
-    pub(super) fn may_have(&self, value: &Value) -> bool {
+    pub(crate) fn may_have(&self, value: &Value) -> bool {
         match (self, value) {
             (Self::Integer(integers), Value::Integer(number)) => {
                 number.as_i128().is_some_and(|number| integers.nearest(number) == number)
@@ -141,12 +141,12 @@ impl Shape {
 }
 
 impl Integers {
-    pub(super) fn nearest(self, number: i128) -> i128 {
+    pub(crate) fn nearest(self, number: i128) -> i128 {
         number.clamp(self.min, self.max)
     }
 }
 
 /// Returns a value as the key of an object.
-pub(super) fn key_of(value: Value) -> String {
+pub(crate) fn key_of(value: Value) -> String {
     if let Value::String(text) = value { text } else { value.to_string() }
 }

@@ -165,7 +165,7 @@ impl Style {
 }
 
 /// Returns an index with a probability in proportion to its weight.
-pub(super) fn weighted(random: &mut Stream, weights: impl Iterator<Item = f64> + Clone) -> usize {
+pub(crate) fn weighted(random: &mut Stream, weights: impl Iterator<Item = f64> + Clone) -> usize {
     let mut rest = random.fraction() * weights.clone().sum::<f64>();
 
     for (index, weight) in weights.enumerate() {

@@ -18,14 +18,14 @@ use super::{
 use crate::{
     Value,
     base::random::hash,
+    fuzzing::{
+        GuidedSearch, Stop, Subject,
+        driver::Effects,
+        series::{Step, replay},
+    },
     harness::derived::{
         calls::Call,
         forms::{Vocabulary, mix},
-        guided::{
-            GuidedSearch, Stop, Subject,
-            driver::Effects,
-            series::{Step, replay},
-        },
         handler::Handler,
         links,
     },

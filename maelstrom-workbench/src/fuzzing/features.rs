@@ -15,15 +15,15 @@ use crate::{
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::harness::derived) struct Feature {
+pub(super) struct Feature {
     pub(super) hash: u64,
     /// Whether it probably stands for a branch of its own. The others are combinations and sizes, of which there are many more.
-    pub(in crate::harness::derived) is_basic: bool,
+    pub(super) is_basic: bool,
 }
 
 /// Finds the features of the steps of one series.
 #[derive(Clone, Default)]
-pub(in crate::harness::derived) struct Observer {
+pub(super) struct Observer {
     vocabulary: Vocabulary,
     /// The maps that have lost an entry. What a removal leaves behind shows at the next insertion.
     with_removal: BTreeSet<u64>,
@@ -48,12 +48,7 @@ struct Found<'v> {
 }
 
 impl Observer {
-    pub(in crate::harness::derived) fn features(
-        &mut self,
-        step: &Step,
-        effects: &Effects,
-        load: &DerivedLoad,
-    ) -> Vec<Feature> {
+    pub(super) fn features(&mut self, step: &Step, effects: &Effects, load: &DerivedLoad) -> Vec<Feature> {
         self.vocabulary.add_request(&effects.request, &load.declared_words);
         let mut found = Found { vocabulary: &self.vocabulary, features: Vec::new() };
         let cause = step.cause();

@@ -16,10 +16,8 @@ use crate::{
         format_version::{self, version_in_comment},
         input::InputError,
     },
-    harness::{
-        derived::{calls::Call, guided::series::Step},
-        nemesis::TimeJump,
-    },
+    fuzzing::series::Step,
+    harness::{derived::calls::Call, nemesis::TimeJump},
 };
 
 const INTRODUCTION: &str = "\

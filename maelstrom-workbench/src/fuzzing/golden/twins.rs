@@ -8,17 +8,12 @@ use std::{
 use super::{choice::SEED, probes::similar_text};
 use crate::{
     Value,
-    harness::derived::{
-        calls::Call,
-        guided::{
-            Subject,
-            driver::Effects,
-            series::{Step, replay},
-        },
-        links,
-        memory::Memory,
-        name::Words,
+    fuzzing::{
+        Subject,
+        driver::Effects,
+        series::{Step, replay},
     },
+    harness::derived::{calls::Call, links, memory::Memory, name::Words},
 };
 
 /// Returns the steps, followed by a twin of each of the first `count` calls that write. Returns `None` if it has fewer, or if a twin is refused.

@@ -14,15 +14,13 @@ use super::{
 use crate::{
     Value,
     base::random::hash,
-    harness::derived::{
-        forms::mix,
-        guided::{
-            Stop, Subject,
-            driver::{Effects, Reply},
-            series::{Step, replay},
-            writes::Write,
-        },
+    fuzzing::{
+        Stop, Subject,
+        driver::{Effects, Reply},
+        series::{Step, replay},
+        writes::Write,
     },
+    harness::derived::forms::mix,
 };
 
 /// A step, and what it has brought about.

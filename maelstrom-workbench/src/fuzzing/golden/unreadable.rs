@@ -7,14 +7,12 @@ use maelstrom::ErrorCode;
 use super::file::{RecordFile, Series};
 use crate::{
     Value,
-    harness::derived::{
-        guided::{
-            Subject,
-            driver::Reply,
-            series::{Step, replay},
-        },
-        misfits::misfit,
+    fuzzing::{
+        Subject,
+        driver::Reply,
+        series::{Step, replay},
     },
+    harness::derived::misfits::misfit,
 };
 
 /// What a record has lost.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{choice::SEED, file::Series, random_values::is_field_name};
 use crate::{
     Value,
-    harness::derived::guided::{
+    fuzzing::{
         Subject,
         series::{Step, replay},
         writes::Write,

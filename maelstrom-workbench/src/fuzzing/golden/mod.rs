@@ -1,4 +1,4 @@
-//! A recorded behaviour: short series of calls with their replies and writes, which a test replays and compares.
+//! Golden files, for `assert_recorded`: short call sequences with their replies and writes, which a test replays and compares.
 //!
 //! The file has the calls, and not a seed. A load takes some arguments from the literals of the source, so a seed would give other calls
 //! after a harmless edit, or after a change of the generator. Each call's writes stand beside its reply, so a wrong write shows even if
@@ -41,10 +41,8 @@ use self::{
     reads::Scope,
     rendering::{Block, Renderings},
 };
-use super::{
-    guided::{GuidedSearch, Stop, Subject, series::replay},
-    hints::Allowance,
-};
+use super::{GuidedSearch, Stop, Subject, series::replay};
+use crate::harness::derived::Allowance;
 
 /// So many seeds have to agree on a changed series before it is accepted.
 const SEEDS_OF_CHANGE: u64 = 12;

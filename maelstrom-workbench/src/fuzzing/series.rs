@@ -15,10 +15,10 @@ use crate::{
 };
 
 /// The time from one step to the next. A simulated call and its sync take far less. Records depend on it.
-pub(in crate::harness::derived) const STEP_TIME: Duration = Duration::from_millis(20);
+pub(super) const STEP_TIME: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Debug)]
-pub(in crate::harness::derived) enum Step {
+pub(super) enum Step {
     /// The first start, or a kill and a start.
     Start,
     Call(Rc<Call>),
@@ -60,7 +60,7 @@ impl FailingSeries {
 }
 
 /// Returns the effects of each step, up to the first that stops the series.
-pub(in crate::harness::derived) fn replay(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Effects> {
+pub(super) fn replay(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Effects> {
     let mut driver = Driver::stopped(subject, seed, Machine::default());
     let mut all = Vec::new();
 
@@ -82,7 +82,7 @@ pub(in crate::harness::derived) fn replay(subject: &Subject<'_>, seed: u64, step
 }
 
 /// Removes steps for as long as the rest `is_enough`. The first and the last stay.
-pub(in crate::harness::derived) fn shrink(
+pub(super) fn shrink(
     subject: &Subject<'_>,
     seed: u64,
     steps: &[Step],

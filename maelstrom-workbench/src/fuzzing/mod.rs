@@ -1,4 +1,6 @@
-//! The guided phase of a search: it calls one node directly, and goes on from the states in which something new has happened.
+//! Feedback-guided fuzzing of one node with its derived load, and the [golden files](golden) that are made from the fuzzer's corpus.
+//!
+//! The fuzzer calls the node directly, and continues from the states in which something new has happened.
 //!
 //! Independent runs seldom get through a long series of calls twice. So for each [feature](features) this search keeps the cheapest
 //! known way there, as a copy of the disk and of the load's memory. To go on from such a *checkpoint* is a restart, which the test
@@ -7,16 +9,17 @@
 //! Features are shapes of replies and writes, such as another variant or a list that is no longer empty. They tell the branches of a
 //! handler apart well enough, whereas code coverage would need compiler flags in the user's build.
 //!
-//! The phase follows the simulated runs, and replaces none of them. It has no network, so only those runs can test a retry after a lost
+//! Fuzzing follows the simulated runs of a search, and replaces none of them. It has no network, so only those runs can test a retry after a lost
 //! reply. Its failure counts only if a simulated run of the same calls fails too, so it needs no verdict, shrinker or report of its own.
 //!
-//! It runs on one thread and counts steps, so its result depends only on its seed.
+//! The fuzzer runs on one thread and counts steps, so its result depends only on its seed.
 
 mod assumptions;
-pub(super) mod driver;
-pub(super) mod features;
-pub(super) mod series;
-pub(super) mod writes;
+mod driver;
+mod features;
+mod golden;
+mod series;
+mod writes;
 
 use std::{collections::BTreeMap, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
 
@@ -29,12 +32,15 @@ use self::{
 };
 pub(crate) use self::{
     driver::{Stop, Subject},
+    golden::RecordFile,
     series::FailingSeries,
 };
-use super::{Caller, DerivedCalls, Outcomes, style::weighted};
 use crate::{
     base::random::{Stream, Streams},
-    harness::properties::EarlyEnds,
+    harness::{
+        derived::{Caller, DerivedCalls, Outcomes, style::weighted},
+        properties::EarlyEnds,
+    },
 };
 
 /// These three bound the memory. The cost of a series is the number of its steps that write, and more for long requests.
@@ -73,23 +79,23 @@ pub(crate) enum Interruption {
 }
 
 /// What is known of a feature.
-pub(super) struct Entry {
-    pub(super) feature: Feature,
+struct Entry {
+    feature: Feature,
     /// Whether its step has written anything. Otherwise the state after it is nothing new.
-    pub(super) has_written: bool,
+    has_written: bool,
     hits: u32,
     walks: u32,
-    pub(super) cheapest: Rc<Checkpoint>,
+    cheapest: Rc<Checkpoint>,
 }
 
 /// All that it takes to go on after a series.
 #[derive(Clone)]
-pub(super) struct Checkpoint {
+struct Checkpoint {
     machine: Machine,
     calls: DerivedCalls,
     observer: Observer,
-    pub(super) series: Vec<Step>,
-    pub(super) cost: usize,
+    series: Vec<Step>,
+    cost: usize,
 }
 
 impl<'s> GuidedSearch<'s> {
@@ -115,7 +121,7 @@ impl<'s> GuidedSearch<'s> {
         self.steps
     }
 
-    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.groups.values().flat_map(BTreeMap::values)
     }
 

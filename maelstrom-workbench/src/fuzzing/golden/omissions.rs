@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use maelstrom_check::__private::format;
 
 use super::rendering::{Block, Renderings};
-use crate::harness::derived::{DerivedLoad, guided::series::Step, hints::Allowance};
+use crate::{
+    fuzzing::series::Step,
+    harness::derived::{Allowance, DerivedLoad},
+};
 
 /// Why a series is left out.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]

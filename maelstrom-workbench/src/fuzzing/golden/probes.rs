@@ -6,9 +6,9 @@ use maelstrom::driver_api::declared::Presence;
 
 use crate::{
     Value,
+    fuzzing::{driver::Effects, series::Step},
     harness::derived::{
         Replies,
-        guided::{driver::Effects, series::Step},
         handler::Handler,
         links,
         memory::{Known, Memory},

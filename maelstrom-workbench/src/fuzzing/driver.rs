@@ -63,7 +63,7 @@ pub(crate) struct Subject<'t> {
 
 /// What outlasts a life of the node.
 #[derive(Clone, Default)]
-pub(in crate::harness::derived) struct Machine {
+pub(super) struct Machine {
     disk: Snapshot,
     /// The time since the first start, with all waits.
     pub(super) elapsed: Duration,
@@ -72,7 +72,7 @@ pub(in crate::harness::derived) struct Machine {
     past: Past,
 }
 
-pub(in crate::harness::derived) struct Driver<'s> {
+pub(super) struct Driver<'s> {
     subject: &'s Subject<'s>,
     seed: u64,
     pub(super) machine: Machine,
@@ -97,22 +97,22 @@ struct Life {
 
 /// What a step has brought about.
 #[derive(Default)]
-pub(in crate::harness::derived) struct Effects {
+pub(super) struct Effects {
     /// The fields of its request as they were sent.
-    pub(in crate::harness::derived) request: Value,
+    pub(super) request: Value,
     /// They may answer earlier calls.
-    pub(in crate::harness::derived) replies: Vec<Reply>,
-    pub(in crate::harness::derived) writes: Vec<Write>,
-    pub(in crate::harness::derived) stop: Option<Stop>,
+    pub(super) replies: Vec<Reply>,
+    pub(super) writes: Vec<Write>,
+    pub(super) stop: Option<Stop>,
     /// Whether the call itself has written, and not a timer after it.
     pub(super) has_call_written: bool,
     request_bytes: usize,
 }
 
-pub(in crate::harness::derived) struct Reply {
-    pub(in crate::harness::derived) call: Rc<Call>,
+pub(super) struct Reply {
+    pub(super) call: Rc<Call>,
     /// The fields of the reply or of the error.
-    pub(in crate::harness::derived) result: Result<Value, Value>,
+    pub(super) result: Result<Value, Value>,
 }
 
 /// Why a series can't go on.
@@ -128,7 +128,7 @@ pub(crate) enum Stop {
 }
 
 impl Effects {
-    pub(in crate::harness::derived) fn has_error(&self) -> bool {
+    pub(super) fn has_error(&self) -> bool {
         self.replies.iter().any(|reply| reply.result.is_err())
     }
 

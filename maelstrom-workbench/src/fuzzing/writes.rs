@@ -7,14 +7,14 @@ use maelstrom::storage::{Batch, Json, Record, Snapshot};
 use crate::Value;
 
 /// The change of a stored value, or of one entry of a stored map.
-pub(in crate::harness::derived) struct Write {
+pub(super) struct Write {
     /// The stored name, after those of its parts: `ledger.accounts`.
-    pub(in crate::harness::derived) field: String,
-    pub(in crate::harness::derived) key: Option<Value>,
-    pub(in crate::harness::derived) old: Option<Value>,
-    pub(in crate::harness::derived) new: Option<Value>,
+    pub(super) field: String,
+    pub(super) key: Option<Value>,
+    pub(super) old: Option<Value>,
+    pub(super) new: Option<Value>,
     /// The time until the new value is due, if that is the deadline of a timer.
-    pub(in crate::harness::derived) due_in: Option<Duration>,
+    pub(super) due_in: Option<Duration>,
 }
 
 /// The present by the two clocks of durable timers.

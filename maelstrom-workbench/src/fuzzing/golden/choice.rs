@@ -21,17 +21,13 @@ use super::{
 };
 use crate::{
     Value,
+    fuzzing::{
+        GuidedSearch, Subject,
+        features::{Feature, Observer},
+        series::{Step, replay, shrink},
+    },
     harness::{
-        derived::{
-            Replies,
-            calls::Call,
-            guided::{
-                GuidedSearch, Subject,
-                features::{Feature, Observer},
-                series::{Step, replay, shrink},
-            },
-            links,
-        },
+        derived::{Replies, calls::Call, links},
         nemesis::TimeJump,
     },
 };

@@ -12,12 +12,12 @@ use super::{
     rendering::Block,
     twins::{next_number, with_twins},
 };
-use crate::harness::derived::{
-    calls::Call,
-    guided::{
+use crate::{
+    fuzzing::{
         GuidedSearch, Subject,
         series::{Step, replay},
     },
+    harness::derived::calls::Call,
 };
 
 /// Titles and reads may make the series so many percent longer than they are with all their writes. Only essential reads go beyond that.

@@ -68,7 +68,6 @@ impl Finding {
 
         match &self.flaw {
             Flaw::UnknownType | Flaw::ReplyType { .. } => subject,
-            Flaw::Erased => format!("{subject} is erased"),
             Flaw::Missing { field } => format!("{subject} lacks {}", without_numbers(field)),
             Flaw::Invalid { field, reason } => {
                 let variant = if reason.starts_with("unknown variant") { reason } else { "" };
@@ -102,9 +101,6 @@ impl Finding {
         let advice = match (&self.flaw, &self.subject) {
             (flaw, Subject::Delta { .. }) if flaw.is_addition() => {
                 "the node keeps it and passes it on, but sees it only in a version that can read it"
-            }
-            (Flaw::Erased, _) => {
-                "give a new field a `Register` of its own in a `Merge` struct, or set it only once all nodes can read it"
             }
             (Flaw::Invalid { .. }, Subject::Delta { .. }) => {
                 "a delta can't be read as another type: keep the type, and add another field beside it"
@@ -163,9 +159,6 @@ impl fmt::Display for Finding {
 
         match &self.flaw {
             Flaw::UnknownType => f.write_str(": it has no handler for this type"),
-            Flaw::Erased => {
-                f.write_str(" in full, and has overwritten it: the unread fields are erased at all nodes")
-            }
             Flaw::ReplyType { expected } => write!(f, ": it expects `{expected}`"),
             Flaw::Missing { field } => write!(f, ": the field `{field}` is missing"),
             Flaw::Invalid { field, reason } if field.is_empty() => write!(f, ": {reason}"),

@@ -8,8 +8,6 @@
 //! | … and the sender passes the error on to a client | problem | it was not prepared for it |
 //! | a gossiped delta | problem | the node can't see data that it has a place for |
 //! | … because of an unknown variant or field | explanation | gossip keeps it for the versions that know it |
-//! | a part of a gossiped value that a node of the last release then overwrites | problem | that part is erased at all nodes |
-//! | … in the last of several versions | warning | that version may have dropped the field on purpose |
 //! | a stored value | warning | the node may discard it on purpose |
 //! | a value in a service | explanation | the node may read it again, as another type |
 //! | … and a handler or `init` fails with either error | problem | it needed the value |
@@ -52,8 +50,6 @@ const OPTIONAL: &str = "$optional";
 #[derive(Clone, Debug)]
 pub(crate) struct Watch {
     node: Peer,
-    /// Whether the node runs the last of several versions.
-    is_fully_upgraded: bool,
     /// The latest messages from other nodes.
     received: VecDeque<Received>,
     /// The types of the requests that it got from clients.
@@ -99,7 +95,6 @@ impl Watch {
     pub(crate) fn new(name: &str) -> Self {
         Self {
             node: Peer::new(name),
-            is_fully_upgraded: false,
             received: VecDeque::new(),
             operations: BTreeSet::new(),
             requests: BTreeSet::new(),
@@ -108,8 +103,6 @@ impl Watch {
 
     /// Notes that the node has started, in the version with this index.
     pub(crate) fn started(&mut self, layout: &Layout, index: usize) {
-        self.is_fully_upgraded = index > 0 && layout.version_name(&self.node.name, index + 1).is_none();
-
         let version = version_name(layout, &self.node.name, index);
         if self.node.version != version {
             let before = std::mem::replace(&mut self.node.version, version.clone());
@@ -191,11 +184,7 @@ impl Watch {
         {
             Some(finding)
         } else if let Some((field, flaw)) = symptom::bad_delta(text) {
-            let weight = match flaw {
-                Flaw::Erased if self.is_fully_upgraded => Weight::Warning,
-                _ if flaw.is_addition() => Weight::Explanation,
-                _ => Weight::Problem,
-            };
+            let weight = if flaw.is_addition() { Weight::Explanation } else { Weight::Problem };
             Some(self.finding(weight, Subject::Delta { field: field.to_owned() }, flaw))
         } else if text.starts_with("failed while ") || text.starts_with("panicked while ") {
             // A timer may probe with `?` until its peer is upgraded.

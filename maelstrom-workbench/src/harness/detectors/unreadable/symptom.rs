@@ -1,7 +1,8 @@
 //! The texts of errors and log lines by which a node shows that it can't read something.
 //!
-//! Texts are what all nodes have in common: engines in this process, and programs in lock step or in real time. In an
-//! upgrade, the old version may be built with the last release. `docs/formats.md` lists them.
+//! The runtime has no typed [notice](maelstrom::driver_api::notice::Notice) for these errors, and most of them arrive within a message,
+//! possibly through several nodes. So the texts are a stable interface, which `docs/formats.md` lists. It is the same for engines in this
+//! process, for programs of the last release, and for programs in other languages.
 
 use maelstrom_check::__private::without_position;
 
@@ -16,8 +17,6 @@ pub(super) enum Flaw {
     Missing { field: String },
     /// A value is wrong. The path is empty if it is the whole, or unknown.
     Invalid { field: String, reason: String },
-    /// Only a part of a value can be read, and the node has overwritten the whole.
-    Erased,
 }
 
 /// A message that can't be read.
@@ -93,10 +92,6 @@ pub(super) fn bad_value(text: &str) -> Option<(String, Flaw)> {
 /// Reads the log line of a gossiped delta that can't be read. Returns the name of its field as well.
 pub(super) fn bad_delta(line: &str) -> Option<(&str, Flaw)> {
     let (field, rest) = quoted(line.strip_prefix("gossip of ")?)?;
-    if rest.starts_with(": a write replaces a value that this version reads only in part") {
-        return Some((field, Flaw::Erased));
-    }
-
     let reason = rest.strip_prefix(": a delta can't be read, and is kept for other versions: ")?;
 
     // Release 17ff5426 can't read the declaration of a default. It keeps that delta and passes it on, which is all that it has to do.

@@ -153,7 +153,7 @@ impl fmt::Display for SearchLimit {
             Self::FinalOperations(limit) => {
                 write!(
                     out,
-                    "the checker is not content after {limit} final operations at each node, but more would follow"
+                    "the checker could not confirm the history after {limit} final operations at each node, but more would follow"
                 )
             }
             Self::WaitingScenario => out.write_str(

@@ -228,6 +228,14 @@ impl Setup {
         self.test.config.layout.versions.values().flatten().map(String::as_str).collect()
     }
 
+    /// Names some of the [node types](Self::node_types) in a message to the user.
+    pub(super) fn describe_types(&self, types: &BTreeSet<&str>, separator: &str) -> String {
+        if self.node_types().len() <= 1 {
+            return self.node_type.clone();
+        }
+        types.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(separator)
+    }
+
     pub(super) fn workload(&self) -> &dyn Workload {
         &*self.test.workload
     }

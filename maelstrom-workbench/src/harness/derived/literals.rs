@@ -48,7 +48,7 @@ impl Literals {
 }
 
 /// Cargo runs a test in its package, and `file!()` begins at the workspace.
-pub(super) fn locate(file: &str) -> Option<PathBuf> {
+fn locate(file: &str) -> Option<PathBuf> {
     env::current_dir().ok()?.ancestors().map(|folder| folder.join(file)).find(|path| path.is_file())
 }
 
@@ -114,7 +114,7 @@ fn impls_within<'t, 's>(function: &'t [Token<'s>]) -> impl Iterator<Item = &'t [
 }
 
 /// Returns the tokens up to the end of the first group with these brackets.
-pub(super) fn through_group<'t, 's>(tokens: &'t [Token<'s>], open: char, close: char) -> &'t [Token<'s>] {
+fn through_group<'t, 's>(tokens: &'t [Token<'s>], open: char, close: char) -> &'t [Token<'s>] {
     let mut depth = 0;
 
     let end = tokens.iter().position(|token| {

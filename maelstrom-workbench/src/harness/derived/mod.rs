@@ -25,7 +25,6 @@ mod literals;
 pub(crate) mod memory;
 pub(crate) mod misfits;
 pub(crate) mod name;
-mod omitted_field;
 mod outcomes;
 mod scalars;
 pub(crate) mod shape;
@@ -44,7 +43,6 @@ pub(crate) use self::{
     handler::ReadParameter,
     hints::{Allowance, Hints},
     links::Replies,
-    omitted_field::field_omitted_by_debug,
     outcomes::Outcomes,
 };
 use self::{

@@ -38,7 +38,7 @@ pub(super) enum Audit {
     /// The search was repeated without merging, and found this many states.
     Unmerged { states: usize },
     /// This many merges were probed: all, unless the fingerprints are exact or the search is incomplete.
-    Probed { merges: usize, is_exact: bool },
+    Probed { merges: usize },
 }
 
 impl Coverage {
@@ -46,7 +46,7 @@ impl Coverage {
     pub(super) fn new(
         space: &StateSpace,
         scripts: ScriptCount,
-        audit: Option<Audit>,
+        has_unverified_debug: bool,
         domain: EnumeratedOperations,
         is_exhaustive: bool,
     ) -> Self {
@@ -64,7 +64,7 @@ impl Coverage {
         coverage.add_time(space);
         coverage.add_properties(space);
 
-        if let Some(Audit::Probed { is_exact: false, .. }) = audit {
+        if has_unverified_debug {
             coverage
                 .sampled
                 .push("whether `Debug` shows all state (an exact fingerprint settles that)".to_owned());

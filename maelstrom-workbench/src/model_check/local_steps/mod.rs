@@ -20,7 +20,7 @@ use maelstrom::engine::Output;
 pub(super) use self::{
     input::{Cause, Input},
     notices::Noticed,
-    probes::Probes,
+    probes::{HiddenState, Probes},
     views::Verified,
 };
 use self::{pool::Pool, views::Views};

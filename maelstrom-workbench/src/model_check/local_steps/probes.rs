@@ -28,8 +28,8 @@ pub(crate) struct Probes {
     random: Stream,
 }
 
-/// A participant did not do what the table says.
-pub(crate) struct Mismatch;
+/// States that were merged behave differently.
+pub(crate) struct HiddenState;
 
 impl Probes {
     pub(crate) fn of(table: &LocalSteps) -> Self {
@@ -51,7 +51,11 @@ impl Probes {
     }
 
     /// Makes a probe from the first merge that none has taken, or else from any.
-    pub(crate) fn make(&mut self, table: &mut LocalSteps, messages: &mut Messages) -> Result<(), Mismatch> {
+    pub(crate) fn make(
+        &mut self,
+        table: &mut LocalSteps,
+        messages: &mut Messages,
+    ) -> Result<(), HiddenState> {
         let Some(mut edge) = self.first_edge(&table.merges) else { return Ok(()) };
         let mut participant = table.rebuild(edge.from, messages);
         let mut steps_without_news = 0;
@@ -68,7 +72,7 @@ impl Probes {
                 && executed.state.failure.is_some() == state.failure.is_some()
                 && executed.sent == table.sent(expected);
             if !is_same {
-                return Err(Mismatch);
+                return Err(HiddenState);
             }
 
             let Some(next) = self.next_edge(expected.to) else { break };

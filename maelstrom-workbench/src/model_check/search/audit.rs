@@ -2,10 +2,11 @@
 //!
 //! Nothing tells whether a node's `Debug` shows all of it. So a search that has relied on it is repeated
 //! without merging, which settles the matter if it ends soon. Otherwise every merge is
-//! [probed](crate::model_check::local_steps::Probes), and random walks check the properties on real nodes.
+//! [probed](crate::model_check::local_steps::Probes), and random walks check the properties on real nodes. These can
+//! find a counterexample, but prove nothing, so the verdict is then at best unknown.
 //!
 //! States are merged by their `Debug` text despite this risk, because many nodes can't derive `Hash`: `Cell` and
-//! `RefCell` do not implement it. Without merging, most searches of such nodes would end with an unknown verdict.
+//! `RefCell` do not implement it. Without merging, a search of such nodes would reach far fewer states.
 
 use std::rc::Rc;
 
@@ -19,7 +20,7 @@ use crate::base::layout::role_of;
 use crate::model_check::{
     FailingOrder, StateSpace,
     coverage::Audit,
-    local_steps::{Merging, Probes},
+    local_steps::{HiddenState, Merging, Probes},
     state_space::Limits,
 };
 
@@ -27,9 +28,6 @@ use crate::model_check::{
 const STATES_PER_STEP: usize = 10;
 /// Exact fingerprints get this part of the probes, for what they can't cover, such as channels between tasks.
 const EXACT_DIVISOR: usize = 30;
-
-/// States that were merged behave differently.
-pub(super) struct HiddenState;
 
 /// Audits the merges of a pass. Returns it with the evidence, or the one that replaces it.
 pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
@@ -68,13 +66,19 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         pass.result.is_complete = false;
         pass.result.failure.iter_mut().for_each(|failure| failure.is_shortest = false);
     } else {
-        pass.result.audit = Some(Audit::Probed { merges, is_exact });
-
-        let nodes = pass.space.setup.nodes().iter().zip(&pass.space.servers.nodes);
-        let inexact = nodes.filter(|(_, table)| table.observed.has_inexact_merges);
-        pass.result.roles_merged_by_debug = inexact.map(|(name, _)| role_of(name)).collect();
+        pass.result.audit = Some(Audit::Probed { merges });
+        pass.result.unverified_debug = (!is_exact).then(|| types_merged_by_debug(&pass.space));
     }
     Ok(pass)
+}
+
+/// Names the versions of each role whose states were merged by their `Debug` output.
+fn types_merged_by_debug(space: &StateSpace) -> String {
+    let nodes = space.setup.nodes().iter().zip(&space.servers.nodes);
+    let roles = nodes.filter(|(_, table)| table.observed.has_inexact_merges).map(|(name, _)| role_of(name));
+    let types = roles.filter_map(|role| space.setup.test.config.layout.versions.get(&role)).flatten();
+
+    space.setup.describe_types(&types.map(String::as_str).collect(), " and ")
 }
 
 /// Returns the same search without merging, if that is decided soon.
@@ -121,7 +125,7 @@ fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usiz
         while (space.servers.nodes[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
             && !space.must_stop()
         {
-            probes.make(&mut space.servers.nodes[node], &mut space.messages).map_err(|_| HiddenState)?;
+            probes.make(&mut space.servers.nodes[node], &mut space.messages)?;
         }
         taken += space.servers.nodes[node].merges() - probes.untaken();
     }

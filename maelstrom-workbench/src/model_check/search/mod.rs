@@ -17,16 +17,10 @@ mod shrink;
 mod smaller_bounds;
 mod walker;
 
-use std::collections::BTreeSet;
-
-use self::{
-    audit::{HiddenState, audit},
-    confirm::fails_in_replay,
-    pass::Pass,
-};
+use self::{audit::audit, confirm::fails_in_replay, pass::Pass};
 use super::{
     Bounds, Exploration, Setup,
-    local_steps::Merging,
+    local_steps::{HiddenState, Merging},
     reductions::{Reductions, Refutation},
     state_space::Limits,
     watch::Watch,
@@ -195,10 +189,6 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
     let all_types = setup.node_types();
     let has_one_type = all_types.len() <= 1;
 
-    let named = |types: BTreeSet<&str>| {
-        let quoted: Vec<String> = types.iter().map(|name| format!("`{name}`")).collect();
-        if has_one_type { setup.node_type.clone() } else { quoted.join(" or ") }
-    };
     let hidden_types = pass.space.servers.nodes.iter().zip(setup.nodes()).filter_map(|(table, node)| {
         setup.test.config.layout.version_name(node, table.observed.hidden_version?)
     });
@@ -206,10 +196,10 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
     let reason = if pass.result.kind_of_doubt().is_some_and(DiagnosticKind::is_about_determinism) {
         return None;
     } else if merging == Merging::Never {
-        let node = named(all_types);
+        let node = setup.describe_types(&all_types, " or ");
         format!("no states were merged, since {node} has states that look equal and behave differently")
     } else if pass.space.servers.has_observed(|node| node.hidden_version.is_some()) {
-        let node = named(hidden_types.collect());
+        let node = setup.describe_types(&hidden_types.collect(), " or ");
         format!(
             "states were kept apart where {node} has no `Debug`, or that omits something, as for a `Mutex`"
         )

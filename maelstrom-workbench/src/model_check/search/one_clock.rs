@@ -36,7 +36,8 @@ pub(super) fn add(mut result: Exploration, plan: Plan<'_>, watch: Watch) -> Expl
                 return other;
             }
 
-            if let Some(coverage) = result.coverage.as_mut().filter(|_| !other.is_complete) {
+            let is_unfinished = !other.is_complete || other.unverified_debug.is_some();
+            if let Some(coverage) = result.coverage.as_mut().filter(|_| is_unfinished) {
                 coverage.add_unfinished_search_with_one_clock();
             }
         }

@@ -108,7 +108,9 @@ impl<'p> Pass<'p> {
 
         let may_have_skipped = result.kind_of_doubt().is_some_and(DiagnosticKind::is_about_determinism);
         let is_exhaustive = result.is_complete && !may_have_skipped;
-        result.coverage = Some(Coverage::new(&space, result.scripts, result.audit, domain, is_exhaustive));
+        let has_unverified_debug = result.unverified_debug.is_some();
+        result.coverage =
+            Some(Coverage::new(&space, result.scripts, has_unverified_debug, domain, is_exhaustive));
         result
     }
 

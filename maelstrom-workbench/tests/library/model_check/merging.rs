@@ -154,7 +154,7 @@ fn the_walks_of_a_large_search_find_hidden_state_that_only_a_property_reads() {
 }
 
 #[test]
-fn a_large_search_does_not_rely_on_a_handwritten_debug() {
+fn a_large_search_does_not_rely_on_debug() {
     let bounds = Bounds::default().timers(3).operations(2);
     let sampled = "whether `Debug` shows all state";
     assert_verdict(&quiet(None).every_order(bounds), Verdict::Unknown, sampled);

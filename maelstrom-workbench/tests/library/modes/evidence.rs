@@ -131,7 +131,9 @@ struct Collector {
 
 impl fmt::Debug for Collector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {:?}", self.has_begun, self.parts)
+        // Naming a field in the source is no evidence that the output has it.
+        let Self { has_begun, parts, order: _ } = self;
+        write!(f, "{has_begun} {parts:?}")
     }
 }
 
@@ -152,18 +154,24 @@ impl Collector {
 }
 
 #[test]
-fn a_handwritten_debug_passes_only_if_the_audit_ends() {
-    let check = |parts| {
-        let test = Simulation::<Collector>::without_model()
+fn states_that_are_merged_by_debug_are_valid_only_if_the_audit_ends() {
+    let bounds = Bounds::default().operations(1);
+    let test = |parts| {
+        Simulation::<Collector>::without_model()
             .nodes(1)
-            .always("it is short", |nodes| nodes[0].order.len() < 9);
-        test.load(move |collector, _| collector.begin(parts).into())
-            .every_order(Bounds::default().operations(1))
+            .always("it is short", |nodes| nodes[0].order.len() < 9)
+            .load(move |collector, _| collector.begin(parts).into())
     };
-    check(3).assert_valid();
+    test(3).every_order(bounds).assert_valid();
 
-    let failure = panic_of(|| check(8).assert_valid());
-    assert!(failure.contains("that of `Collector` leaves out `order`"), "{failure}");
+    let unverified = test(8).every_order(bounds);
+    unverified.assert_not_found();
+
+    let failure = panic_of(|| unverified.assert_valid());
+    assert!(failure.starts_with("unknown: "), "{failure}");
+    assert!(failure.contains("derive `Hash` for `library::modes::evidence::Collector`"), "{failure}");
+
+    test(8).fingerprint(|node| (node.has_begun, node.parts.clone())).every_order(bounds).assert_valid();
 }
 
 /// An overtaken message leaves the backup wrong until the next repair.

@@ -397,7 +397,7 @@ pub(crate) fn a_flood_of_messages_is_warned_of() {
     assert_eq!(
         warnings(&outcome),
         [
-            "nodes sent each other 50001 messages for 1 operation, mostly `ack` on the route n0 → n0: pass on only what is new to a node, and do not reply to replies"
+            "nodes sent more than 100 messages per operation: 50001 for 1 operation, most often `ack`. Look for a message loop or for retries without a pause: pass on only what is new to a node, and do not reply to replies"
         ]
     );
 }

@@ -1,9 +1,9 @@
 //! Whether a run kept up with the clock. On an overloaded machine, latencies and time-outs are not those of the nodes.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use crate::harness::{
-    record::{Diagnostic, DiagnosticKind, Lateness, MessageBytes, Run},
+    record::{Diagnostic, Lateness, Run},
     recovery::RECOVERY_TIME,
 };
 
@@ -13,9 +13,9 @@ const MIN_DELAY: Duration = Duration::from_millis(20);
 const MAX_DELAY: Duration = Duration::from_millis(500);
 /// So do shorter ones, if they add up to this time and to a fifth of the run.
 const MAX_TOTAL: Duration = Duration::from_secs(2);
-/// Nodes that send this many messages in a second, and this many for each operation, may keep a machine busy by themselves.
-const STORM_RATE: u64 = 2_000;
-const STORM_PER_OPERATION: f64 = 100.0;
+
+/// How long each thread was ready, but did not run, by its folder in `/proc`.
+pub(crate) type ThreadWaits = BTreeMap<PathBuf, Duration>;
 
 /// The longest of some delays, and their sum.
 #[derive(Clone, Copy, Debug, Default)]
@@ -31,6 +31,10 @@ pub(crate) struct Lag {
     missed: BTreeMap<u64, Delays>,
     /// The longest time that a node has waited for a processor in all, with its name.
     starved: Option<(Duration, String)>,
+    /// When the recovery before the final reads began.
+    recovery_start: Option<Duration>,
+    /// The waits of the nodes' threads [`RECOVERY_TIME`] before the final reads. The system reports only totals.
+    baseline: Option<ThreadWaits>,
 }
 
 impl Delays {
@@ -65,20 +69,50 @@ impl Lag {
         }
     }
 
-    /// Returns what a busy machine may have done to a run of this length, whose final reads began at this time.
-    pub(crate) fn lateness(&self, run: Duration, final_reads: Option<Duration>) -> Lateness {
-        // A longer wait for a processor would have delayed a reply, and the run would have fallen behind.
-        let is_starved = self.much_starved(run).is_some();
-        let of_nodes = if is_starved { MAX_DELAY } else { Duration::ZERO };
+    /// Takes the baseline once no more than [`RECOVERY_TIME`] is left of a recovery of this length. Call it throughout the recovery.
+    ///
+    /// A shorter recovery has no baseline, so all waits of its run count as near the final reads.
+    pub(crate) fn recovering(&mut self, now: Duration, length: Duration, read: impl FnOnce() -> ThreadWaits) {
+        let start = *self.recovery_start.get_or_insert(now);
 
-        // Nodes make up for an earlier delay within a recovery. The system does not tell when a node has waited.
+        if length.checked_sub(RECOVERY_TIME).is_some_and(|early_part| now >= start + early_part) {
+            self.baseline.get_or_insert_with(read);
+        }
+    }
+
+    /// Returns what a busy machine may have done to a run of this length, whose final reads began at this time. `waits` are those at
+    /// its end.
+    pub(crate) fn lateness(
+        &self,
+        run: Duration,
+        final_reads: Option<Duration>,
+        waits: &ThreadWaits,
+    ) -> Lateness {
+        // A longer wait for a processor would have delayed a reply, and the run would have fallen behind.
+        let of_nodes = if self.much_starved(run).is_some() { MAX_DELAY } else { Duration::ZERO };
+
+        // Nodes make up for an earlier delay within a recovery.
         let near = final_reads.map(|time| time.saturating_sub(RECOVERY_TIME));
-        let is_late = |since| self.delays_since(since).distort(run.saturating_sub(since));
+        let is_late = |since| {
+            let rest = run.saturating_sub(since);
+            self.delays_since(since).distort(rest) || is_much(self.longest_since_baseline(waits), rest)
+        };
 
         Lateness {
             of_message: self.delays_since(Duration::ZERO).longest.max(of_nodes),
-            is_near_final_reads: is_starved || near.is_some_and(is_late),
+            is_near_final_reads: near.is_some_and(is_late),
         }
+    }
+
+    /// Returns the longest time that one thread has waited for a processor since the baseline.
+    fn longest_since_baseline(&self, waits: &ThreadWaits) -> Duration {
+        let before = |thread| self.baseline.as_ref()?.get(thread).copied();
+
+        waits
+            .iter()
+            .map(|(thread, wait)| wait.saturating_sub(before(thread).unwrap_or_default()))
+            .max()
+            .unwrap_or_default()
     }
 
     /// Returns the delays from the beginning of that second on.
@@ -133,28 +167,6 @@ pub(crate) fn start_of_final_reads(run: &Run) -> Option<Duration> {
     Some(run.history_start + Duration::from_nanos(first.time))
 }
 
-/// Adds to the warning of a run that fell behind that its own messages may be the cause.
-pub(crate) fn name_storm(run: &mut Run) {
-    let sent = run.servers.sent;
-    let is_storm = sent >= STORM_RATE * run.duration.as_secs().max(1);
-    let per_operation =
-        run.messages_per_operation().filter(|count| is_storm && *count >= STORM_PER_OPERATION);
-    let Some(per_operation) = per_operation else { return };
-
-    let bytes = run.bytes();
-    let commonest = bytes.iter().flat_map(MessageBytes::by_type).max_by_key(|of_type| of_type.messages);
-    let kind = commonest.map_or_default(|of_type| format!(", most often `{}`", of_type.name));
-    let storm = format!(
-        ". The cause may be a storm of messages: the nodes sent {sent}, or {per_operation:.0} for each operation{kind}"
-    );
-
-    let mut warnings = run.take_warnings();
-    for warning in warnings.iter_mut().filter(|warning| warning.kind == DiagnosticKind::FellBehind) {
-        warning.text.push_str(&storm);
-    }
-    run.warn(warnings);
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,12 +202,12 @@ mod tests {
     fn a_thread_that_delays_no_reply_only_makes_latencies_doubtful() {
         let mut lag = Lag::default();
         lag.missed_by(RUN, Duration::from_millis(435));
-        assert_eq!(lag.lateness(RUN, None).of_message, Duration::from_millis(435));
+        assert_eq!(lag.lateness(RUN, None, &ThreadWaits::new()).of_message, Duration::from_millis(435));
 
         lag.starved("n0", Duration::from_secs(7));
         assert_eq!(lag.warning(RUN, &[Duration::from_millis(160); 10]), None);
         assert!(lag.warning(RUN, &[Duration::from_millis(160); 30]).is_some());
-        assert_eq!(lag.lateness(RUN, None).of_message, MAX_DELAY);
+        assert_eq!(lag.lateness(RUN, None, &ThreadWaits::new()).of_message, MAX_DELAY);
     }
 
     #[test]
@@ -205,10 +217,43 @@ mod tests {
             for second in seconds {
                 lag.missed_by(Duration::from_secs(*second), Duration::from_millis(delay_ms));
             }
-            lag.lateness(Duration::from_secs(31), Some(Duration::from_secs(30))).is_near_final_reads
+            lag.lateness(Duration::from_secs(31), Some(Duration::from_secs(30)), &ThreadWaits::new())
+                .is_near_final_reads
         };
 
         assert_eq!([1, 19, 20, 31].map(|second| is_near(&[second], 1_500)), [false, false, true, true]);
         assert_eq!([5, 6].map(|count| is_near(&vec![25; count], 400)), [false, true]);
+    }
+
+    /// Whether contention is near the final reads of a run with 20 s of load, in which each thread waits during a range of seconds.
+    fn is_contention_near(recovery_s: u64, threads: &[(u64, u64)]) -> bool {
+        let seconds = Duration::from_secs;
+        let waits_at = |now: u64| -> ThreadWaits {
+            let wait = |(from, to): &(u64, u64)| seconds(now.clamp(*from, *to) - from);
+            threads.iter().enumerate().map(|(id, range)| (id.to_string().into(), wait(range))).collect()
+        };
+
+        let (mut lag, end) = (Lag::default(), 20 + recovery_s);
+        for now in 20..=end {
+            lag.recovering(seconds(now), seconds(recovery_s), || waits_at(now));
+        }
+        lag.starved("n0", waits_at(end).into_values().max().unwrap());
+        lag.lateness(seconds(end), Some(seconds(end)), &waits_at(end)).is_near_final_reads
+    }
+
+    #[test]
+    fn only_a_wait_for_a_processor_in_the_last_ten_seconds_is_near_the_final_reads() {
+        assert!(!is_contention_near(10, &[(0, 21)]));
+        assert!(is_contention_near(10, &[(0, 22)]));
+        assert!(!is_contention_near(45, &[(0, 56)]));
+        assert!(is_contention_near(45, &[(55, 57)]));
+
+        // The load is within ten seconds of the final reads.
+        assert!(is_contention_near(2, &[(15, 20)]));
+    }
+
+    #[test]
+    fn a_long_wait_during_the_load_does_not_hide_a_later_wait_of_another_thread() {
+        assert!(is_contention_near(10, &[(0, 19), (25, 30)]));
     }
 }

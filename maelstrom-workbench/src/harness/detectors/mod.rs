@@ -17,6 +17,7 @@
 //! | [`fault_effects`] | faults without an effect | warning |
 //! | [`common_warnings`] | warnings that all runs of a test share | warning |
 //! | [`startup_delay`] | first messages that the runtime held back | warning |
+//! | `message_volume` | programs that send more than 100 messages per operation | warning |
 //! | `lag` | runs in real time that fell behind the clock | warning |
 //! | [`possible_causes`] | restarts and stale reads that may explain a wrong result | explanation |
 
@@ -28,6 +29,8 @@ pub(crate) mod idleness;
 #[cfg(all(unix, feature = "programs"))]
 pub(crate) mod lag;
 pub(crate) mod message_loops;
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) mod message_volume;
 pub(crate) mod mistakes;
 pub(crate) mod one_way;
 pub(crate) mod possible_causes;

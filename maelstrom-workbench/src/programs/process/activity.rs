@@ -1,6 +1,7 @@
 //! What the system knows of a program's use of processors, so that a busy machine is not taken for a slow node.
 
 use std::{
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -13,7 +14,7 @@ use maelstrom::driver_api::{
 };
 use rustix::process::{Pid, RawPid, Signal, WaitId, WaitIdOptions, waitid};
 
-use crate::base::clock::AwakeInstant;
+use crate::{base::clock::AwakeInstant, harness::detectors::lag::ThreadWaits};
 
 /// A longer time between two readings counts as this much, since the workbench had no processor to read an answer.
 const MAX_GAP: Duration = Duration::from_millis(100);
@@ -64,6 +65,12 @@ pub(super) fn is_stopped_by_terminal(group: Pid) -> bool {
 pub(super) fn time_without_processor(group: Pid) -> Option<Duration> {
     let threads = members_of(&[group]).into_iter().flat_map(|process| threads_of(&process));
     threads.filter_map(|thread| Some(Scheduling::of(&thread)?.starved)).max()
+}
+
+/// Returns the waits of all threads in these groups. Only Linux reports them.
+pub(super) fn waits_of_threads(groups: &[Pid]) -> ThreadWaits {
+    let threads = members_of(groups).into_iter().flat_map(|process| threads_of(&process));
+    threads.filter_map(|thread| Scheduling::of(&thread).map(|it| (thread, it.starved))).collect()
 }
 
 /// Returns what the scheduler has done with each thread of a process. Only Linux tells.

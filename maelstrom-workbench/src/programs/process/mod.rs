@@ -59,7 +59,7 @@ pub use self::{
 use crate::{
     harness::{
         checker::Options,
-        detectors::lag,
+        detectors::message_volume,
         record::{Diagnostic, DiagnosticKind, Run},
         workload::Workload,
     },
@@ -269,7 +269,7 @@ impl<'w> Processes<'w> {
         let mut run = Run::judge(cluster, &checks);
         run.cpu_time =
             run.cpu_time.map(|of_nodes| of_nodes + thread_cpu_time().saturating_sub(cpu_time_before));
-        lag::name_storm(&mut run);
+        run.warn(message_volume::warning(&run));
 
         // It qualifies everything else.
         let mut warnings = run.take_warnings();

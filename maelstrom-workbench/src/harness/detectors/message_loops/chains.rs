@@ -33,8 +33,6 @@ pub(super) struct Chains {
     last_delivered: Option<(u64, Arc<str>)>,
     /// The number of clients' messages so far.
     pub(super) requests: u32,
-    /// Whether the backend has told why a node sent a message.
-    pub(super) has_causes: bool,
 }
 
 /// A message as a part of its chain.
@@ -72,7 +70,6 @@ impl Chains {
     pub(super) fn add(&mut self, message: &Outgoing, known_type: Option<&str>, network: &Network) -> Hop {
         let [src, dest] = message.link;
         let is_from_node = network.is_node(src);
-        self.has_causes |= is_from_node && message.trigger.is_some();
         self.requests = self.requests.saturating_add(u32::from(network.is_client(src)));
 
         let operation = match message.trigger.map(|trigger| trigger.cause) {
@@ -162,10 +159,6 @@ impl Chains {
             Some([if kind == own_type { &name } else { kind }, src, dest])
         });
         Route::along(&named.collect::<Vec<_>>())
-    }
-
-    pub(super) fn busiest_route(&self, network: &Network) -> Option<Route> {
-        Route::busiest(self.hops.iter().filter_map(|hop| self.leg(hop, network)))
     }
 
     /// Whether a message that was just sent has a field that is lower by one than in its parent, as a time to live is.

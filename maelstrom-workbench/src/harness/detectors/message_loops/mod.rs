@@ -14,7 +14,7 @@
 //! to begin ever more of them, so their chains end a run much sooner. Payloads matter only as an excuse: a
 //! chain whose messages count a field down is going to end.
 //!
-//! Processes in real time don't tell why they send a message. There the number of messages per operation stands in, and only for a warning.
+//! Processes in real time don't tell why they send a message. For them, `message_volume.rs` counts the messages per operation.
 
 mod chains;
 
@@ -46,8 +46,6 @@ const COUNT_INTERVAL: u64 = 20_000;
 const MAX_TOKENS: usize = 8;
 /// An exchange between two nodes can go on for as long as clients bring it work, with up to this many hops for each request.
 const HOPS_PER_REQUEST: u32 = 4;
-/// The number of messages between processes up to which timers can explain them.
-const MIN_FLOOD: u64 = 50_000;
 
 const ADVICE: &str =
     "pass on only what is new to a node, and check that two nodes can't forward a request to each other";
@@ -127,10 +125,6 @@ impl CirclingWatch {
 
     /// Returns a warning about a run that has ended, if its messages would not have stopped.
     pub(crate) fn warning(&self, run: &Run, network: &Network) -> Option<String> {
-        if !self.chains.has_causes {
-            return self.warning_without_causes(run, network);
-        }
-
         let mut survivors = Survivors::of(&self.chains, network);
         if survivors.heads.is_empty() {
             return None;
@@ -217,27 +211,6 @@ impl CirclingWatch {
             survivors.heads.retain(|(hop, _)| hop.origin.operation.is_none());
         }
         if survivors.are_piling_up(self.options.nodes) { survivors.describe() } else { None }
-    }
-
-    fn warning_without_causes(&self, run: &Run, network: &Network) -> Option<String> {
-        let sent = run.servers.sent;
-        if sent <= MIN_FLOOD {
-            return None;
-        }
-
-        // Flooding each value once over all links takes two messages for each pair of nodes.
-        let nodes = run.schedule.nodes.len() as u64;
-        let operations = run.history.outline().invocations().count();
-        if operations == 0 || sent <= (1_000 + 20 * nodes * nodes).saturating_mul(operations as u64) {
-            return None;
-        }
-
-        let route = self.chains.busiest_route(network)?;
-        Some(format!(
-            "nodes sent each other {sent} messages for {}, mostly {route}: pass on only what is new to a node, and do not \
-             reply to replies",
-            format::count(operations, "operation")
-        ))
     }
 }
 

@@ -20,7 +20,7 @@ use rustix::process::Signal;
 pub(super) use self::{lifecycle::Launch, live::Live};
 use super::{
     Crash,
-    activity::{activity_of, time_without_processor},
+    activity::{activity_of, time_without_processor, waits_of_threads},
     interrupt::Interrupt,
     lines::Fill,
     node::{NodeProcess, Pipe},
@@ -31,7 +31,7 @@ use crate::{
     base::clock::{AwakeInstant, MAX_PAUSE, time_suspended},
     harness::{
         checker::Options,
-        detectors::lag::{Lag, start_of_final_reads, waits_of_clients},
+        detectors::lag::{Lag, ThreadWaits, start_of_final_reads, waits_of_clients},
         record::DiagnosticKind,
     },
     timed::cluster::{BackendAction, Cluster},
@@ -192,6 +192,10 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             if self.cluster.is_done() {
                 return Ok(None);
             }
+            if self.cluster.is_recovering() {
+                let length = self.cluster.config.time_to_recover();
+                self.lag.recovering(self.start.elapsed(), length, || waits_of_nodes(&self.nodes));
+            }
             let ready = self.wait()?;
             let signal = self.interrupt.signal();
             self.measure_lag();
@@ -250,7 +254,8 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         }
 
         let run = &mut self.cluster.recording.run;
-        run.lateness = self.lag.lateness(run.duration, start_of_final_reads(run));
+        run.lateness =
+            self.lag.lateness(run.duration, start_of_final_reads(run), &waits_of_nodes(&self.nodes));
 
         if let Some(warning) = self.lag.warning(run.duration, &waits_of_clients(run)) {
             self.cluster.recording.warn(DiagnosticKind::FellBehind, warning);
@@ -468,6 +473,11 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             }
         }
     }
+}
+
+/// Returns how long the threads of the nodes that are still running have waited for a processor.
+fn waits_of_nodes(nodes: &[NodeSlot]) -> ThreadWaits {
+    waits_of_threads(&nodes.iter().filter_map(|slot| slot.process.group).collect::<Vec<_>>())
 }
 
 /// Returns what the nodes that are still running do together.

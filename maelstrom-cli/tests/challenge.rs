@@ -52,6 +52,8 @@ fn main() {
         an_undecided_run_is_repeated_and_the_last_line_names_the_timeout,
         a_silent_node_misses_without_advice_on_fixed_settings,
         a_further_run_without_a_verdict_is_kept,
+        a_miss_names_a_malformed_reply,
+        too_many_messages_per_operation_get_a_warning,
     ];
     let deep = test_support::trials![
         deep_no_challenge_passes_a_lazy_node_without_a_word,
@@ -61,6 +63,8 @@ fn main() {
         deep_availability_is_not_demanded_with_latency,
         deep_late_replication_passes_unless_the_copies_stay_different,
         deep_commits_that_another_node_never_lists_get_a_warning,
+        deep_a_listed_offset_may_be_only_one_above_its_commits,
+        deep_writes_that_no_node_keeps_miss,
     ];
 
     trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
@@ -68,7 +72,8 @@ fn main() {
 }
 
 /// Broadcasts each value at once, and all values periodically. With the argument `slow` it does only the latter, with
-/// `forgetful` only the former, and with `mute` it refuses `init`. With `late` it begins the latter after 40 s.
+/// `forgetful` only the former, and with `mute` it refuses `init`. With `late` it begins the latter after 40 s. With `chatty`
+/// it sends each new value 2,000 times.
 #[derive(Default)]
 struct Gossip {
     seen: BTreeSet<u64>,
@@ -100,7 +105,9 @@ impl Gossip {
     fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
         self.seen.insert(message);
         if !is("slow") {
-            ctx.peers(ctx.others()).gossip(&[message]);
+            for _ in 0..if is("chatty") { 2_000 } else { 1 } {
+                ctx.peers(ctx.others()).gossip(&[message]);
+            }
         }
     }
 
@@ -369,6 +376,28 @@ fn a_further_run_without_a_verdict_is_kept() {
     assert!(fs::read_to_string(folder.join("results.json")).unwrap().contains(r#""valid?": "unknown""#));
 }
 
+fn a_miss_names_a_malformed_reply() {
+    let outcome = challenge("3a --bin NODE --simulate --seed 1 -- unnamed");
+    let row = criteria(&outcome)[0];
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert!(row.starts_with("MISSED  correct ") && row.contains(" got a malformed reply: "), "{row}");
+    assert!(row.contains("messages"), "{row}");
+}
+
+fn too_many_messages_per_operation_get_a_warning() {
+    let (sandbox, node) = (sandbox!(), env::current_exe().unwrap());
+    let test = "test -w broadcast --node-count 2 --time-limit 2 --rate 10 --simulate --seed 1 --bin";
+
+    for (argument, count) in [("chatty", 1), ("none", 0)] {
+        let mut command = sandbox.command(test.split(' '));
+        let outcome = sandbox::run(command.arg(&node).args(["--", argument]).env("NODE_UNDER_TEST", ""), "");
+
+        let warnings = outcome.stdout.matches("nodes sent more than 100 messages per operation: ").count();
+        assert_eq!((outcome.status, warnings), (0, count), "{}", outcome.stdout);
+    }
+}
+
 fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
     let outcome = challenge("3b --bin NODE --simulate -- relay cautious");
     let end = " runs needed more than fly.io's 10 s to recover";
@@ -378,13 +407,18 @@ fn deep_a_slow_and_correct_solution_passes_the_further_runs() {
     assert!(last_line(&outcome).ends_with(end), "{}", outcome.stdout);
 }
 
-/// Runs challenge 3b in real time. Also returns whether it has measured that the machine was too slow.
-fn challenge_in_python(node_args: &str) -> (Outcome, bool) {
-    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/challenge_nodes/offers.py");
-    let outcome = challenge(&format!("3b --bin {node} -- {node_args}"));
+/// Runs challenge 3b in real time. If a busy machine leaves the verdict unknown, it tries again, so that the verdict is always tested.
+fn challenge_in_python(node_args: &str) -> Outcome {
+    const MAX_ATTEMPTS: usize = 4;
 
-    let fell_behind = [" fell behind", "the machine was up to"].iter().any(|it| outcome.stdout.contains(it));
-    (outcome, fell_behind)
+    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/challenge_nodes/offers.py");
+    let attempt = || challenge(&format!("3b --bin {node} -- {node_args}"));
+    let is_excused = |outcome: &Outcome| {
+        outcome.status == 2
+            && [" fell behind", "the machine was up to"].iter().any(|it| outcome.stdout.contains(it))
+    };
+
+    (1..MAX_ATTEMPTS).map(|_| attempt()).find(|outcome| !is_excused(outcome)).unwrap_or_else(attempt)
 }
 
 /// Returns the output for the message of a failure, of which the summary of `.ci/run` shows only the first line.
@@ -395,26 +429,19 @@ fn verdict_first(outcome: &Outcome) -> String {
 }
 
 fn deep_a_correct_node_in_python_is_never_missed() {
-    let (outcome, fell_behind) = challenge_in_python("careful");
+    let outcome = challenge_in_python("careful");
 
-    assert!(outcome.status == 0 || outcome.status == 2 && fell_behind, "{}", verdict_first(&outcome));
-    assert!(fell_behind || last_line(&outcome).contains(" · correct in "), "{}", verdict_first(&outcome));
+    assert_eq!(outcome.status, 0, "{}", verdict_first(&outcome));
+    assert!(last_line(&outcome).contains(" · correct in "), "{}", verdict_first(&outcome));
 }
 
 fn deep_a_wrong_node_in_python_fails_a_further_run() {
-    let (outcome, fell_behind) = challenge_in_python("hasty");
-
-    // On a busy machine its failures may stay undecided, but it never passes.
-    if fell_behind && outcome.status == 2 {
-        return;
-    }
-
+    let outcome = challenge_in_python("hasty");
     assert_eq!(outcome.status, 1, "{}", verdict_first(&outcome));
 
-    let is_late = last_line(&outcome).contains(" · not within Maelstrom's timeouts: ");
-    let test = if is_late { "a test with longer timeouts" } else { "fly.io's test" };
-    let miss = format!("MISSED: passes {test}, but fails in run ");
-    assert!(last_line(&outcome).contains(&miss), "{}", verdict_first(&outcome));
+    // On a busy machine, the test that it has passed may be a repetition, or have longer timeouts.
+    let miss = last_line(&outcome).split(" · ").find(|part| part.starts_with("MISSED: passes "));
+    assert!(miss.is_some_and(|it| it.contains(", but fails in run ")), "{}", verdict_first(&outcome));
     for part in [" was missing from the final read", "\nreport  ", "its seed may not fail again"] {
         assert!(outcome.stdout.contains(part), "{}", verdict_first(&outcome));
     }
@@ -506,6 +533,26 @@ fn deep_commits_that_another_node_never_lists_get_a_warning() {
     assert!(text.starts_with("committed offsets are not shared: "), "{text}");
     assert_eq!(private.status, 0);
     assert!(last_line(&private).ends_with(" · 1 warning"), "{}", private.stdout);
+}
+
+fn deep_a_listed_offset_may_be_only_one_above_its_commits() {
+    let next = challenge("5a --bin NODE --simulate --seed 1 -- logs private next");
+    assert_eq!(next.status, 0, "{}", next.stdout);
+
+    let ahead = challenge("5a --bin NODE --simulate --seed 1 -- logs private ahead");
+    assert_eq!(ahead.status, 1, "{}", ahead.stdout);
+    assert!(last_line(&ahead).ends_with(" · correct · MISSED: committed offsets"), "{}", ahead.stdout);
+}
+
+fn deep_writes_that_no_node_keeps_miss() {
+    let outcome = challenge("6c --bin NODE --simulate --seed 1 -- registers leaky");
+    let row = criteria(&outcome)[1];
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stdout);
+    assert!(
+        row.starts_with("MISSED  replicated ") && row.contains(" are visible at no node 120 s after "),
+        "{row}"
+    );
 }
 
 /// All challenges take minutes, so they need `ALL_CHALLENGES`.

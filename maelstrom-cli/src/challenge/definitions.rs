@@ -97,6 +97,7 @@ pub(super) const ALL: [Challenge; 14] = [
         name: "5a",
         title: "single-node Kafka-style log",
         options: "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
+        extra_checks: &[ExtraCheck::InventedCommits],
         further_runs: 6,
         ..CORRECT
     },
@@ -110,7 +111,7 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::ReportMessages,
             Criterion::ReportLatency,
         ],
-        extra_checks: &[ExtraCheck::SharedCommits],
+        extra_checks: &[ExtraCheck::InventedCommits, ExtraCheck::SharedCommits],
         further_runs: 20,
         ..CORRECT
     },
@@ -122,7 +123,7 @@ pub(super) const ALL: [Challenge; 14] = [
             Criterion::FewerMessagesThan { challenge: "5b" },
             Criterion::LowerLatencyThan { challenge: "5b" },
         ],
-        extra_checks: &[ExtraCheck::SharedCommits],
+        extra_checks: &[ExtraCheck::InventedCommits, ExtraCheck::SharedCommits],
         further_runs: 8,
         ..CORRECT
     },

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use maelstrom_workbench::checker::Verdict;
+use maelstrom_workbench::{Run, checker::Verdict};
 
 use super::{
     definitions::Challenge,
@@ -25,6 +25,8 @@ pub(super) struct FirstRun {
     pub(super) outcome: Outcome,
     judgement: Judgement,
     pub(super) correctness: Assessment,
+    /// The row that says why the first run has failed, if only its repetition has passed.
+    pub(super) earlier_failure: Option<Assessment>,
     pub(super) criteria: Vec<Assessment>,
     pub(super) exceeded_timeouts: Vec<String>,
 }
@@ -82,6 +84,7 @@ impl FirstRun {
 
         Ok(Self {
             correctness: assess_correctness(label, plan, &outcome, judgement),
+            earlier_failure: None,
             criteria: criteria.iter().map(assess).collect(),
             exceeded_timeouts: timeouts::exceeded(plan, run),
             judgement,
@@ -120,8 +123,26 @@ impl FirstRun {
             }
             _ => {}
         }
+
+        second.earlier_failure = earlier_failure(&self.outcome.run, &second.correctness);
         second
     }
+}
+
+/// Returns the row for a first run that has failed, if its repetition is correct. That is another run, which may have passed by luck.
+fn earlier_failure(first: &Run, repetition: &Assessment) -> Option<Assessment> {
+    if first.verdict() != Verdict::Invalid || repetition.verdict != Some(Verdict::Valid) {
+        return None;
+    }
+
+    let reason = first_reason(first);
+    Some(Assessment {
+        label: "first run".to_owned(),
+        value: "failed on a busy machine, so the repetition may have passed by luck".to_owned(),
+        short: format!("fly.io's test failed on a busy machine, and only its repetition passed ({reason})"),
+        verdict: None,
+        remark: reason,
+    })
 }
 
 fn is_undecided(assessment: &Assessment) -> bool {
@@ -164,4 +185,30 @@ fn assess_correctness(label: &str, plan: &Plan, outcome: &Outcome, judgement: Ju
         assessment.remark.push_str("; it was only late, since the run is correct with more time to recover");
     }
     assessment
+}
+
+#[cfg(test)]
+mod tests {
+    use maelstrom_workbench::checker::CheckResult;
+
+    use super::*;
+
+    #[test]
+    fn the_last_line_names_a_failure_that_only_a_repetition_has_cleared() {
+        let in_short = |first, second| {
+            let result = CheckResult::new(first, [("lost", 7.into())]).explain(Some("7 is lost".to_owned()));
+            let mut run = Run::default();
+            run.check_results = vec![("workload".to_owned(), result)];
+
+            earlier_failure(&run, &Assessment::of_correctness("correct", second, String::new()))
+                .map(|it| it.in_short())
+        };
+
+        assert_eq!(
+            in_short(Verdict::Invalid, Verdict::Valid).unwrap(),
+            "fly.io's test failed on a busy machine, and only its repetition passed (7 is lost)"
+        );
+        assert_eq!(in_short(Verdict::Unknown, Verdict::Valid), None);
+        assert_eq!(in_short(Verdict::Invalid, Verdict::Unknown), None);
+    }
 }

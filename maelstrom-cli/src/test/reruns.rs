@@ -25,8 +25,8 @@ const MAX_JOURNAL_BYTES: usize = 32 << 20;
 pub(crate) struct Transcribed {
     pub(crate) run: Run,
     /// Empty unless it was simulated.
-    pub(super) transcript: Transcript,
-    pub(super) config: ClusterOptions,
+    pub(crate) transcript: Transcript,
+    pub(crate) config: ClusterOptions,
 }
 
 /// The journal of a run that is not stored unless it fails and does not repeat. Beside the exchange with a process it costs

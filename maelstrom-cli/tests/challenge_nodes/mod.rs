@@ -14,6 +14,7 @@ pub(crate) fn run(name: &str) -> Option<Result<()>> {
     match name {
         "relay" => Some(maelstrom::run::<Relay>()),
         "echoes" => Some(maelstrom::run::<Echoes>()),
+        "unnamed" => Some(maelstrom::run::<Unnamed>()),
         "fussy" => Some(maelstrom::run::<Fussy>()),
         "ids" => Some(maelstrom::run::<Ids>()),
         "registers" => Some(maelstrom::run::<Registers>()),
@@ -97,7 +98,7 @@ type Timestamp = (u64, NodeId);
 type Values = BTreeMap<u64, (Timestamp, u64)>;
 
 /// Sends its writes only every 30 s, so none arrives within fly.io's test. With `alone` it never does, with `overwriting` each write that arrives wins,
-/// and with `blind` a transaction does not read its own writes.
+/// with `blind` a transaction does not read its own writes, and with `leaky` it drops the writes to every tenth key.
 #[derive(Default)]
 struct Registers {
     clock: u64,
@@ -121,6 +122,7 @@ impl Registers {
             }
         }
 
+        writes.retain(|key, _| !(key.is_multiple_of(10) && is("leaky")));
         self.values.extend(writes.clone());
         self.unsent.extend(writes);
         txn
@@ -148,6 +150,7 @@ impl Registers {
 type Offsets = BTreeMap<String, usize>;
 
 /// The first node has all logs. Commits are in `seq-kv`, whose reads may be stale, or with `private` at the node that gets them.
+/// With `next` it lists the offset after each commit, and with `ahead` the one after that.
 #[derive(Default)]
 struct Logs {
     logs: BTreeMap<String, Vec<u64>>,
@@ -216,7 +219,8 @@ impl Logs {
             } else {
                 ctx.seq_kv().read_or(&key, None).await?
             };
-            offsets.extend(offset.map(|offset| (key, offset)));
+            let excess = if is("ahead") { 2 } else { usize::from(is("next")) };
+            offsets.extend(offset.map(|offset| (key, offset + excess)));
         }
         Ok(offsets)
     }
@@ -244,6 +248,24 @@ impl Echoes {
             std::future::pending::<()>().await;
         }
         Ok(echo)
+    }
+}
+
+/// A broadcast whose `read` has the wrong field in its reply.
+#[derive(Default)]
+struct Unnamed;
+
+#[maelstrom::node]
+impl Unnamed {
+    #[rpc]
+    fn topology(&self) {}
+
+    #[rpc]
+    fn broadcast(&self) {}
+
+    #[rpc(reply(values))]
+    fn read(&self) -> Vec<u64> {
+        Vec::new()
     }
 }
 

@@ -80,17 +80,26 @@ fn first_commits(history: &History) -> BTreeMap<&str, Commit<'_>> {
     let mut commits = BTreeMap::new();
 
     for poll in successes(history).filter(|operation| operation.f == "poll") {
-        let polled = poll.value.as_list().and_then(|operations| operations.first()?.as_list()?.get(1));
-        let Some(Value::Object(logs)) = polled else { continue };
-
-        for (key, messages) in logs {
-            let offsets =
-                messages.as_list().into_iter().flatten().filter_map(|it| it.as_list()?.first()?.as_i64());
-
+        for (key, offsets) in polled_offsets(poll) {
             if let Some(offset) = offsets.max().filter(|offset| *offset > 0) {
-                commits.entry(key.as_str()).or_insert(Commit { offset, poll });
+                commits.entry(key).or_insert(Commit { offset, poll });
             }
         }
     }
     commits
+}
+
+/// Returns the offsets of the messages that a poll has returned, by their keys. The client commits the greatest of each key.
+pub(super) fn polled_offsets(poll: &Operation) -> impl Iterator<Item = (&str, impl Iterator<Item = i64>)> {
+    let polled = poll.value.as_list().and_then(|operations| operations.first()?.as_list()?.get(1));
+
+    fields(polled).map(|(key, messages)| {
+        (key, messages.as_list().into_iter().flatten().filter_map(|it| it.as_list()?.first()?.as_i64()))
+    })
+}
+
+/// Returns the fields of an object, and nothing for any other value.
+pub(super) fn fields(value: Option<&Value>) -> impl Iterator<Item = (&str, &Value)> {
+    let object = if let Some(Value::Object(object)) = value { Some(object) } else { None };
+    object.into_iter().flatten().map(|(key, value)| (key.as_str(), value))
 }

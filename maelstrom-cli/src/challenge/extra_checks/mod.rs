@@ -1,8 +1,9 @@
 //! Checks for mistakes that Maelstrom's checkers can't see. They leave the verdict of each run as it is.
 //!
-//! `settled.rs` makes a run that ends with reads at all nodes. `transactions.rs` and `commits.rs` look at histories.
+//! `settled.rs` makes a run that ends with reads at all nodes. The other files look at histories.
 
 mod commits;
+mod invented_commits;
 mod settled;
 mod transactions;
 
@@ -10,19 +11,22 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use maelstrom_check::__private::has_remote_read;
 use maelstrom_workbench::{
+    Run,
     checker::Verdict,
     history::{History, Kind, Operation},
 };
 
-use super::evaluation::Assessment;
+use super::{evaluation::Assessment, judgement::fell_behind_near_final_reads};
 use crate::arguments::Plan;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ExtraCheck {
     /// A warning: a transaction has to read its own writes.
     OwnWrites,
-    /// A criterion: writes reach another node. Also a warning: the copies become equal.
+    /// A criterion: writes are kept, and reach another node. Also a warning: the copies become equal.
     Replication,
+    /// A criterion that is shown only if it is missed: no node lists an offset beyond what clients have committed.
+    InventedCommits,
     /// A warning: each node lists the offsets that were committed at another.
     SharedCommits,
 }
@@ -66,6 +70,14 @@ impl Findings {
                     Ok(())
                 }
                 ExtraCheck::Replication => findings.check_replication(plan, histories),
+                ExtraCheck::InventedCommits => {
+                    let invented = histories.iter().find_map(|it| invented_commits::first(it));
+                    let miss =
+                        |remark| Assessment::of_correctness("committed offsets", Verdict::Invalid, remark);
+
+                    findings.criteria.extend(invented.map(miss));
+                    Ok(())
+                }
                 ExtraCheck::SharedCommits => findings.check_commits(plan),
             };
 
@@ -82,40 +94,54 @@ impl Findings {
 
     fn check_replication(&mut self, plan: &Plan, histories: &[&History]) -> Result<(), settled::Unfinished> {
         let run = |quiet| settled::run(plan, transactions::LOAD, quiet, transactions::final_reads);
+        let has_replicated = histories.iter().any(|it| has_remote_read(it));
+        let assess =
+            |run: &Run, quiet| assess_replication(run, plan.cluster.nodes.len(), quiet, has_replicated);
+
         let mut quiet = settled::usual_quiet(plan);
-        let mut history = run(quiet)?;
-        let mut is_replicated = histories.iter().chain([&&history]).any(|it| has_remote_read(it));
+        let mut last = run(quiet)?;
 
         // A slow solution must not miss the criterion.
-        if !is_replicated && quiet < settled::LONG_QUIET {
+        if assess(&last, quiet).verdict != Some(Verdict::Valid) && quiet < settled::LONG_QUIET {
             quiet = settled::LONG_QUIET;
-            history = run(quiet)?;
-            is_replicated = has_remote_read(&history);
+            last = run(quiet)?;
         }
-        let difference = transactions::different_copies(&history, quiet);
 
-        let readers: BTreeSet<_> = successes(&history)
-            .filter(|read| read.is_final)
-            .map(|read| history.node_of(read.process))
-            .collect();
-
-        let (verdict, remark) = match (is_replicated, readers.len() > 1) {
-            (true, _) => (Verdict::Valid, ""),
-            (false, true) => (Verdict::Invalid, "no node ever read what was written at another node"),
-            (false, false) => (Verdict::Unknown, "the reads that would show it did not succeed"),
-        };
-        self.criteria.push(Assessment::of_correctness(REPLICATED, verdict, remark.to_owned()));
-        self.warnings.extend(difference);
+        self.criteria.push(assess(&last, quiet));
+        self.warnings.extend(transactions::different_copies(&last.history, quiet));
         Ok(())
     }
 
     fn check_commits(&mut self, plan: &Plan) -> Result<(), settled::Unfinished> {
         let quiet = settled::usual_quiet(plan);
-        let history = settled::run(plan, commits::LOAD, quiet, commits::final_listings)?;
+        let history = settled::run(plan, commits::LOAD, quiet, commits::final_listings)?.history;
 
         self.warnings.extend(commits::unlisted_commit(&history, quiet));
         Ok(())
     }
+}
+
+/// Assesses a settled run of this many nodes. `has_replicated` says whether a write has reached another node in an earlier run.
+fn assess_replication(run: &Run, nodes: usize, quiet: Duration, has_replicated: bool) -> Assessment {
+    let history = &run.history;
+    let final_reads = successes(history).filter(|read| read.is_final);
+    let readers: BTreeSet<_> = final_reads.map(|read| history.node_of(read.process)).collect();
+
+    let (verdict, remark) = if let Some(loss) = transactions::lost_writes(history, nodes, quiet) {
+        (Verdict::Invalid, loss)
+    } else if has_replicated || has_remote_read(history) {
+        (Verdict::Valid, String::new())
+    } else if readers.len() > 1 {
+        (Verdict::Invalid, "no node ever read what was written at another node".to_owned())
+    } else {
+        (Verdict::Unknown, "the reads that would show it did not succeed".to_owned())
+    };
+
+    let mut assessment = Assessment::of_correctness(REPLICATED, verdict, remark);
+    if fell_behind_near_final_reads(run) {
+        assessment.excuse_lag();
+    }
+    assessment
 }
 
 /// Returns the completions of the operations that have succeeded.
@@ -128,3 +154,6 @@ fn tell(history: &History, completion: &Operation, what: &str) -> String {
     let seconds = Duration::from_nanos(completion.time).as_secs_f64();
     format!("{seconds:7.3} s  {}: {what}", history.describe_process(completion.process))
 }
+
+#[cfg(test)]
+mod tests;

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, io, process::Stdio, sync::Arc, time::Duration};
 
 use maelstrom_workbench::{
     __private::{Interrupt, Transcriber, lockstep},
-    Value,
+    Run, Value,
     checker::{CheckResult, Options, Verdict},
     history::History,
     process::Processes,
@@ -29,7 +29,7 @@ pub(super) struct Load {
     pub(super) latency_ms: u32,
 }
 
-/// Why there is no history.
+/// Why there is no run.
 pub(super) enum Unfinished {
     Signal(i32),
     Error(io::Error),
@@ -55,7 +55,7 @@ pub(super) fn run(
     load: Load,
     quiet: Duration,
     final_reads: FinalReads,
-) -> Result<History, Unfinished> {
+) -> Result<Run, Unfinished> {
     let mut test = plan.test.clone();
     test.options.nemesis.clear();
     test.options.checks.availability = None;
@@ -90,7 +90,7 @@ pub(super) fn run(
 
     match signal {
         Some(signal) => Err(Unfinished::Signal(signal)),
-        None => Ok(run?.history),
+        None => Ok(run?),
     }
 }
 

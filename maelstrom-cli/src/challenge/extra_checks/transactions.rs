@@ -60,16 +60,50 @@ pub(super) fn final_reads(history: &History) -> Vec<Op> {
     std::iter::repeat_n(round, READS_PER_KEY).flatten().collect()
 }
 
-/// Returns the first key of which two nodes have no final read in common.
-pub(super) fn different_copies(history: &History, quiet: Duration) -> Option<Warning> {
+/// Returns the results of the final reads that have succeeded, by their keys.
+fn final_values(history: &History) -> BTreeMap<i64, ReadsByNode<'_>> {
     let mut reads: BTreeMap<i64, ReadsByNode<'_>> = BTreeMap::new();
+
     for transaction in successes(history).filter(|transaction| transaction.is_final) {
-        let node = history.node_of(transaction.process)?;
+        let Some(node) = history.node_of(transaction.process) else { continue };
 
         for read in accesses(transaction) {
             reads.entry(read.key).or_default().entry(node).or_default().push((read.value, transaction));
         }
     }
+    reads
+}
+
+/// Describes the keys that have an acknowledged write, and that each of this many nodes has only ever returned as null in the end.
+pub(super) fn lost_writes(history: &History, nodes: usize, quiet: Duration) -> Option<String> {
+    let reads = final_values(history);
+    let is_lost = |key: &i64| {
+        // A node that has not answered may be the one that has the key.
+        let of_all_nodes = reads.get(key).filter(|by_node| by_node.len() == nodes);
+        of_all_nodes.is_some_and(|by_node| by_node.values().flatten().all(|(value, _)| value.is_null()))
+    };
+
+    let mut last_writes = BTreeMap::new();
+    for transaction in successes(history) {
+        let writes = accesses(transaction).filter(|access| !access.is_read);
+        last_writes.extend(writes.map(|write| (write.key, (write.value, transaction))));
+    }
+
+    let mut lost = last_writes.iter().filter(|(key, _)| is_lost(key));
+    let (key, (value, writer)) = lost.next()?;
+    Some(format!(
+        "acknowledged writes to {} of {} keys are visible at no node {} s after the last write, in a run without faults: {} wrote \
+         {value} to key {key}, but every node reads null",
+        1 + lost.count(),
+        last_writes.len(),
+        quiet.as_secs(),
+        history.describe_process(writer.process)
+    ))
+}
+
+/// Returns the first key of which two nodes have no final read in common.
+pub(super) fn different_copies(history: &History, quiet: Duration) -> Option<Warning> {
+    let reads = final_values(history);
 
     let mut differences = reads.iter().filter_map(|(key, by_node)| {
         let mut nodes = by_node.values();

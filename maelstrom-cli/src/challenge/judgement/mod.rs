@@ -85,7 +85,7 @@ impl Judgement {
     pub(super) fn is_excused(self, run: &Run) -> bool {
         match self {
             Self::Wrong => false,
-            Self::MaybeLate => fell_behind(run) && run.lateness.is_near_final_reads,
+            Self::MaybeLate => fell_behind_near_final_reads(run),
             _ => fell_behind(run),
         }
     }
@@ -141,6 +141,11 @@ fn has_hanging_node(run: &Run) -> bool {
 
 pub(super) fn fell_behind(run: &Run) -> bool {
     run.warning(DiagnosticKind::FellBehind).is_some()
+}
+
+/// Whether a busy machine can explain that the final reads of a run lack a value.
+pub(super) fn fell_behind_near_final_reads(run: &Run) -> bool {
+    fell_behind(run) && run.lateness.is_near_final_reads
 }
 
 /// Returns the test of a further run.

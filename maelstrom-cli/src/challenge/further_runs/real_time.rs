@@ -89,17 +89,25 @@ pub(super) fn make(
         }
     }
 
-    repeat(suspects, at_once, &mut results, |plans| Batch::run(plans, start))?;
+    repeat(suspects, at_once, &mut results, |waiting, plans| {
+        println!(
+            "{} failed or had no verdict. That can happen to a slow solution or on a busy machine, so they are repeated with \
+             {REAL_TIME_PATIENCE_S} s to recover, or without latency, {} at a time.\n",
+            count(waiting, "run"),
+            plans.len()
+        );
+        Batch::run(plans, start)
+    })?;
     Ok(results)
 }
 
 /// Gives runs their second chance, in batches of at most `at_once` runs. If a busy machine leaves a failure undecided, the
-/// batches get smaller, and that run is repeated again.
+/// batches get smaller, and that run is repeated again. `run_batch` gets the number of runs that wait, and the plans of a batch.
 fn repeat(
     mut suspects: Vec<Suspect>,
     mut at_once: usize,
     results: &mut FurtherRuns,
-    mut run_batch: impl FnMut(Vec<(u64, Plan)>) -> io::Result<Batch>,
+    mut run_batch: impl FnMut(usize, Vec<(u64, Plan)>) -> io::Result<Batch>,
 ) -> io::Result<()> {
     // Only failures keep the challenge from passing, so they come first, and only they are worth more than one batch.
     suspects.sort_by_key(|suspect| !suspect.judgement.is_failure());
@@ -110,16 +118,12 @@ fn repeat(
         if !is_needed || is_over {
             break;
         }
-        println!(
-            "{} failed or had no verdict. That can happen to a slow solution or on a busy machine, so they are repeated with \
-             {REAL_TIME_PATIENCE_S} s to recover, or without latency, {at_once} at a time.\n",
-            count(suspects.len(), "run")
-        );
 
         // A seed need not fail again in real time, so copies fill the batch.
+        let waiting = suspects.len();
         let chosen: Vec<Suspect> = suspects.drain(..at_once.min(suspects.len())).collect();
         let copies = chosen.iter().cycle().take(at_once).map(|it| (it.run.number, it.repetition.clone()));
-        let Batch { mut ended, signal } = run_batch(copies.collect())?;
+        let Batch { mut ended, signal } = run_batch(waiting, copies.collect())?;
 
         results.signal = signal;
         results.behind += ended.iter().filter(|ended| ended.fell_behind()).count();
@@ -274,7 +278,7 @@ mod tests {
         };
         let (mut results, mut sizes) = (FurtherRuns::default(), Vec::new());
 
-        let run_batch = |plans: Vec<(u64, Plan)>| {
+        let run_batch = |_, plans: Vec<(u64, Plan)>| {
             let is_behind = plans.len() > capacity;
             let judgement = if is_behind { Judgement::MaybeLate } else { on_time };
 

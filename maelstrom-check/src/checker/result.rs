@@ -91,7 +91,7 @@ pub enum Cause {
     UnservedAtEnd,
     /// All operations at a node timed out.
     SilentNode,
-    /// A node replied to no repetition of a request, although all faults had ended.
+    /// The cluster did not serve a repeated request, or a node did not reply to it, although all faults had ended.
     NoReply,
 }
 

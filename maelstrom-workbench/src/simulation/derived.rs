@@ -136,12 +136,16 @@ impl<N: Node> Simulation<N> {
         self
     }
 
-    /// Accepts that a handler waits without a limit under a [derived load](Self::derived_load), even while it holds a lock.
+    /// Accepts that requests of this type wait without a limit, as a long poll does, or that the nodes refuse them for good.
+    ///
+    /// The cluster then need not [serve this type again](Self#the-cluster-has-to-serve-again) after a run. Under a
+    /// [derived load](Self::derived_load), its handler may wait even while it holds a lock.
     ///
     /// # Panics
-    /// When the test begins, if the node has no such handler.
+    /// When a test with a derived load begins, if the node has no such handler.
     #[must_use]
     pub fn allow_unanswered(mut self, handler: &str) -> Self {
+        self.test.config.allowed_unanswered.insert(handler.to_owned());
         self.test.add_allowance(Allowance::Unanswered, handler);
         self
     }
@@ -184,7 +188,7 @@ impl TestDefinition {
                 hints.values.is_empty() && hints.skipped.is_empty(),
                 "`values` and `skip` need a derived load: begin with `Simulation::derived`, or add `.derived_load()`"
             );
-            if let Some((allowance, _)) = hints.allowed.first() {
+            if let Some((allowance, _)) = hints.allowed.iter().find(|(it, _)| *it != Allowance::Unanswered) {
                 panic!("`{}` needs a derived load: begin with `Simulation::derived`", allowance.method());
             }
             return None;

@@ -1,6 +1,7 @@
 //! The configuration of a run.
 
 use std::{
+    collections::BTreeSet,
     ops::{RangeFrom, RangeInclusive},
     sync::Arc,
     time::Duration,
@@ -66,6 +67,9 @@ pub struct ClusterOptions {
     /// The time from the end of all operations and faults within which nodes have to stop sending, if they have to.
     #[doc(hidden)]
     pub silent_within: Option<Duration>,
+    /// The types of the requests that need not be served again after the run.
+    #[doc(hidden)]
+    pub allowed_unanswered: BTreeSet<String>,
     /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
     /// The longest time by which a search may delay a message, if that is bounded.
@@ -236,6 +240,7 @@ impl ClusterOptions {
             client_timeout: None,
             recovery_time: None,
             silent_within: None,
+            allowed_unanswered: BTreeSet::new(),
             nemeses: Vec::new(),
             max_delay: None,
             only_strategy: None,

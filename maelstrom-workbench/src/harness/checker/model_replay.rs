@@ -11,6 +11,7 @@ use super::{
 use crate::{
     Value,
     base::history::{History, Kind, Operation},
+    harness::workload::Op,
 };
 
 pub(crate) struct ModelReplay<'h> {
@@ -25,22 +26,38 @@ impl<'h> ModelReplay<'h> {
         Self { model: start(), history, independent_by, states: BTreeMap::new() }
     }
 
-    /// Whether the model refuses any request of a type, or else the last one from three more clients. So does that of a lock, for
-    /// which a node may let its client wait. `has_others` says whether it also gets the other operations that may have happened.
-    pub(crate) fn refuses(mut self, f: &str, has_others: bool) -> bool {
-        let has_failed = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Fail);
-        let given = self.history.invocations();
-        let given = given
-            .filter(|(invocation, completion)| invocation.f == f || has_others && !has_failed(*completion));
+    /// Whether the model may refuse a request of the type `f` with an error whose name `counts`. The `further` requests, each with its
+    /// sender, follow the history.
+    ///
+    /// The order in which operations took effect is not known, nor whether those without a result did. So there are three replays: of
+    /// this type alone, of all that may have happened, and of the successes before the requests of this type that are still open.
+    pub(crate) fn refuses(
+        mut self,
+        further: &'h [(Op, &'h str)],
+        f: &str,
+        counts: &dyn Fn(&str) -> bool,
+    ) -> bool {
+        let call = |invocation: &'h Operation| (request_of(invocation), self.sender_of(invocation));
+        let calls = |keeps: &dyn Fn(&Operation, Option<Kind>) -> bool| -> Vec<_> {
+            let all = self.history.invocations();
+            all.filter(|(it, end)| keeps(it, end.map(|end| end.kind))).map(|(it, _)| call(it)).collect()
+        };
 
-        let mut calls: Vec<_> =
-            given.map(|(invocation, _)| (invocation, self.sender_of(invocation))).collect();
-        let Some(&(last, _)) = calls.iter().rfind(|(invocation, _)| invocation.f == f) else { return false };
-        calls.extend(["c9001", "c9002", "c9003"].map(|sender| (last, sender)));
+        let alone = calls(&|it, _| it.f == f);
+        let possible = calls(&|it, end| it.f == f || end != Some(Kind::Fail));
+        let mut open_last = calls(&|_, end| end == Some(Kind::Ok));
+        open_last.extend(calls(&|it, end| it.f == f && end != Some(Kind::Ok)));
 
-        calls.into_iter().any(|(invocation, sender)| {
-            let answer = self.perform(invocation, sender);
-            invocation.f == f && answer.is_none_or(|answer| answer.error.is_some())
+        let further = further.iter().map(|(op, sender)| (Request { f: &op.f, fields: &op.value }, *sender));
+
+        [(alone, false), (possible, true), (open_last, true)].into_iter().any(|(calls, has_others)| {
+            self.states.clear();
+            let further = further.clone().filter(|(request, _)| has_others || request.f == f);
+
+            calls.into_iter().chain(further).any(|(request, sender)| {
+                let answer = self.perform(request, sender);
+                request.f == f && answer.is_none_or(|answer| answer.error.is_some_and(counts))
+            })
         })
     }
 
@@ -52,9 +69,9 @@ impl<'h> ModelReplay<'h> {
             let sender = self.sender_of(invocation);
 
             if completion.is_some_and(|completion| completion.kind == Kind::Ok) {
-                answers.push(self.perform(invocation, sender));
+                answers.push(self.perform(request_of(invocation), sender));
             } else if completion.is_some_and(Operation::is_one_way) && lost != Some(&invocation.f) {
-                self.perform(invocation, sender);
+                self.perform(request_of(invocation), sender);
             }
         }
         answers
@@ -64,13 +81,17 @@ impl<'h> ModelReplay<'h> {
         sender_of(self.history, invocation.process).unwrap_or("c1")
     }
 
-    fn perform(&mut self, invocation: &'h Operation, sender: &str) -> Option<Answer> {
-        let key = self.independent_by.and_then(|field| invocation.value.get(field));
+    fn perform(&mut self, request: Request<'h>, sender: &str) -> Option<Answer> {
+        let key = self.independent_by.and_then(|field| request.fields.get(field));
         let state = self.states.entry(key).or_default();
 
         self.model.set_sender(Some(sender));
-        let answer = self.model.answer(*state, Request { f: &invocation.f, fields: &invocation.value });
+        let answer = self.model.answer(*state, request);
         *state = self.model.next_state();
         answer.ok()
     }
+}
+
+fn request_of(invocation: &Operation) -> Request<'_> {
+    Request { f: &invocation.f, fields: &invocation.value }
 }

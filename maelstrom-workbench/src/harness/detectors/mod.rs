@@ -10,6 +10,7 @@
 //! | [`abandoned_data`] | stored data that an upgrade leaves without an owner | invalid |
 //! | [`durable_timers`] | durable timers that keep failing, or never fire | invalid |
 //! | [`message_loops`] | messages that never stop | invalid |
+//! | [`unserved`] | requests that a cluster does not serve again after its faults | unknown |
 //! | [`idleness`] | tests in which no handler ran | unknown |
 //! | [`one_way`] | one-way messages that the nodes seem to ignore | unknown |
 //! | [`unseen_errors`] | errors within nodes that no client sees | warning |
@@ -38,3 +39,4 @@ pub(crate) mod service_errors;
 pub(crate) mod startup_delay;
 pub(crate) mod unreadable;
 pub(crate) mod unseen_errors;
+pub(crate) mod unserved;

@@ -69,14 +69,24 @@ impl Workload for Typed {
         true
     }
 
-    fn may_block(&self, history: &History, kind: &str) -> bool {
-        let Some(start) = self.model.filter(|_| self.outside_model.iter().all(|f| f != kind)) else {
-            return true;
-        };
-        let replay = || ModelReplay::new(start, history, self.independent_by.as_deref());
+    fn has_model_of(&self, kind: &str) -> bool {
+        self.model.is_some() && self.outside_model.iter().all(|f| f != kind)
+    }
 
-        // The other operations may have been lost, or may have come in another order.
-        replay().refuses(kind, false) || replay().refuses(kind, true)
+    fn model_refuses(
+        &self,
+        history: &History,
+        further: &[(Op, &str)],
+        kind: &str,
+        counts: &dyn Fn(&str) -> bool,
+    ) -> bool {
+        self.model.filter(|_| self.has_model_of(kind)).is_some_and(|start| {
+            ModelReplay::new(start, history, self.independent_by.as_deref()).refuses(further, kind, counts)
+        })
+    }
+
+    fn has_repeatable_load(&self) -> bool {
+        self.load.is_some()
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {

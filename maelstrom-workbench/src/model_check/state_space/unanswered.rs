@@ -79,9 +79,11 @@ impl UnansweredCalls {
 
     /// Describes a request at which the nodes are stuck.
     pub(crate) fn doubt(&self) -> Option<Diagnostic> {
-        let call = self.0.values().find(|call| call.standing == Standing::Stuck)?;
-        let remedy =
-            "If the nodes may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))`";
+        let (kind, call) = self.0.iter().find(|(_, call)| call.standing == Standing::Stuck)?;
+        let remedy = format!(
+            "If this request may wait, add `.allow_unanswered({kind:?})`. \
+             If the nodes may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))`"
+        );
 
         Some(Diagnostic::new(
             DiagnosticKind::Deadlock,

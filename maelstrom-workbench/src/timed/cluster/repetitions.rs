@@ -1,58 +1,87 @@
-//! After the end of a run, each node is sent the requests again that it has last left without a reply.
+//! Repeats the requests that the cluster [still owes](crate::harness::detectors::unserved) after the end of a run.
 //!
-//! A timeout during a fault is legal, so a history can't tell a node that hangs for good. Any reply will do, also an error or a late
-//! one. The repetitions go into a record that is thrown away, since a repeated write would disturb a cluster that has converged.
+//! Each try sends its probes one after the other, since simultaneous ones could keep aborting each other. The tries back off
+//! exponentially. From the second on, a user's load continues too, because one request may need another first, as an `acquire` needs a
+//! `release`. All of this goes into a record that is thrown away, since a repeated write would disturb a cluster that has converged.
 
-use std::{collections::BTreeMap, mem, time::Duration};
-
-use maelstrom_check::__private::Cause;
+use std::{
+    collections::{BTreeMap, VecDeque},
+    mem,
+    time::Duration,
+};
 
 use super::{BackendAction, Cluster, judging::Aftermath, phases::Phase, recording::Recording};
 use crate::{
-    base::history::History,
+    Value,
+    base::random::Streams,
     harness::{
-        checker::{CheckResult, Evidence, Options, allows_silence, format},
-        detectors::mistakes::Mistakes,
+        checker::{Options, allows_silence},
+        detectors::{
+            mistakes::Mistakes,
+            unserved::{Need, Probe, op_of_request},
+        },
         nemesis::Fault,
         network::Address,
         recovery::{MAX_HOPS_OF_REPLY, RECOVERY_TIME},
+        reply::body_of,
+        workload::{Generator, Sending, is_of_maelstrom},
     },
     timed::config::ClusterOptions,
 };
 
-/// The wait after a first try. That one often comes too soon after the end of a fault, and most clusters need no longer.
-const FIRST_WAIT: Duration = Duration::from_secs(1);
-/// The number of tries, of which all but the first get the whole time for a reply.
-const TRIES: u32 = 4;
+/// The length of the first try. That one often comes too soon after the end of a fault, and most clusters need no longer.
+const FIRST_TRY: Duration = Duration::from_secs(1);
+/// The minimum length of the last try in a user's own protocol, whose leases and backoffs are not known.
+const MIN_LAST_TRY: Duration = Duration::from_secs(60);
+/// The maximum time that the last try adds for a wrong clock. The nemesis stays below it, but a schedule may set a clock years ahead.
+const MAX_CLOCK_ERROR: Duration = Duration::from_mins(10);
+/// The number of operations that each later try draws from the load. Each of them goes to each node.
+const DRAWS_PER_TRY: usize = 48;
 
-/// The repetitions of a run, while they last.
+/// The state of the repetitions, while they last.
 pub(super) struct Repetitions {
-    /// What they must not change.
+    /// The record and the mistakes of the run, which the repetitions must not change.
     recording: Recording,
     mistakes: Mistakes,
-    /// The node and the type of each client's request.
-    clients: BTreeMap<Address, (usize, String)>,
+    generator: Option<Box<dyn Generator>>,
+    queue: VecDeque<QueuedProbe>,
+    /// The probes that were sent, with their clients, by `msg_id`.
+    sent: BTreeMap<u64, (Address, Probe)>,
+    next_msg_id: u64,
+    /// When the next probe is due: at once after a reply.
+    next_probe: Duration,
     tries: u32,
+    /// The length of the current try.
+    length: Duration,
     is_over: bool,
 }
 
+struct QueuedProbe {
+    probe: Probe,
+    /// Selects the sender among the workers of the probe's node.
+    row: usize,
+    /// How long the next probe waits for the reply to this one. A one-way message has no reply.
+    wait: Option<Duration>,
+}
+
 impl Cluster<'_> {
-    /// Continues a run that is done, if a node owes a reply. The backend then drives it until it is done again, and calls
+    /// Continues a run that is done, if the cluster owes something. The backend then drives it until it is done again, and calls
     /// [`end_repetitions`](Self::end_repetitions).
     pub(crate) fn begin_repetitions(&mut self, checks: &Options) -> bool {
+        let (roster, workload) = (&self.nodes.roster, self.workload);
+
+        // A derived load has rules of its own. A single request of a user's session may mean nothing outside its operation.
+        let has_other_rules =
+            self.main_phase.derived.is_some() || workload.session().is_some() && !is_of_maelstrom(workload);
         let is_judged = !self.is_interrupted() && !self.recording.has_problems() && !self.config.compat;
-        if !is_judged || allows_silence(checks) || self.faults.has_lasting_loss() {
+        if !is_judged || has_other_rules || allows_silence(checks) || self.faults.has_lasting_loss() {
             return false;
         }
 
-        // A spare node may wait for good to be admitted. Without a model, any request may block.
-        let (roster, workload) = (&self.nodes.roster, self.workload);
-        self.unanswered.last.retain(|(node, kind), _| {
-            roster.is_founder(*node)
-                && roster.has_clients(*node)
-                && !workload.may_block(&History::new(), kind)
-        });
-        if self.unanswered.last.is_empty() {
+        // A spare node may wait for good to be admitted.
+        let must_reply = |node| roster.is_founder(node) && roster.has_clients(node);
+        self.unserved.conclude_run(&self.config.allowed_unanswered, !self.faults.is_empty(), must_reply);
+        if self.unserved.owed().is_empty() {
             return false;
         }
 
@@ -68,8 +97,13 @@ impl Cluster<'_> {
                 &mut self.mistakes,
                 Mistakes::new(&self.config.nodes, &self.config.layout, workload),
             ),
-            clients: BTreeMap::new(),
+            generator: None,
+            queue: VecDeque::new(),
+            sent: BTreeMap::new(),
+            next_msg_id: self.clients.workers.iter().map(|worker| worker.next_msg_id).max().unwrap_or(1),
+            next_probe: Duration::ZERO,
             tries: 0,
+            length: Duration::ZERO,
             is_over: false,
         }));
         true
@@ -77,107 +111,193 @@ impl Cluster<'_> {
 
     /// Puts the record of the run back. Repetitions that a signal or a limit has cut short prove nothing.
     pub(crate) fn end_repetitions(&mut self) {
-        let Repetitions { recording, mistakes, is_over, .. } =
+        let Repetitions { recording, mistakes, tries, is_over, .. } =
             *self.repetitions.take().expect("they have begun");
-        let length = self.now().saturating_sub(recording.now);
+        let time = self.now().saturating_sub(recording.now);
 
         (self.recording, self.mistakes) = (recording, mistakes);
         self.phases.current = Phase::Done;
 
-        let silence = self.describe_silence(length).filter(|_| is_over);
+        let silence = self.unserved.result(&self.config.nodes, tries, time).filter(|_| is_over);
         self.aftermath.as_mut().expect("they have begun with it").silence = silence;
     }
 
-    /// Makes the next try if it is due, or ends the phase. Returns whether there was anything to do.
-    pub(super) fn step_repetitions(&mut self, next: Duration, actions: &mut Vec<BackendAction>) -> bool {
-        if self.now() < self.next_repetition(next) {
-            return false;
+    /// Returns the time of the next step, given that of the next try.
+    pub(super) fn next_repetition(&self, next_try: Duration) -> Duration {
+        match &self.repetitions {
+            _ if self.unserved.owed().is_empty() => self.now(),
+            Some(it) if !it.queue.is_empty() => it.next_probe.max(self.now()),
+            _ => next_try.max(self.now()),
         }
-        let repetitions = self.repetitions.as_mut().expect("the phase has begun with them");
-        let tries = repetitions.tries;
-        repetitions.tries += 1;
-
-        // This replays the history through the model, which most runs have no need for.
-        if tries == 1 {
-            let history = &repetitions.recording.run.history;
-            self.unanswered.last.retain(|(_, kind), _| !self.workload.may_block(history, kind));
-        }
-        if tries == TRIES || self.unanswered.last.is_empty() {
-            repetitions.is_over = true;
-            self.phases.current = Phase::Done;
-            return true;
-        }
-
-        // A run without a recovery has left its faults as they were.
-        if tries == 0 {
-            for kind in self.faults.possibly_active(&self.config) {
-                self.inject(&Fault::End(kind), actions);
-            }
-        }
-
-        let wait = if tries == 0 { FIRST_WAIT } else { self.time_for_reply() };
-        self.phases.current = Phase::Repeating { next: self.now() + wait };
-        self.repeat_requests();
-        true
     }
 
-    pub(super) fn next_repetition(&self, next: Duration) -> Duration {
-        if self.unanswered.last.is_empty() { self.now() } else { next }
+    /// Sends the next probe or begins the next try if that is due, or ends the phase. Returns whether there was anything to do.
+    pub(super) fn step_repetitions(&mut self, next_try: Duration, actions: &mut Vec<BackendAction>) -> bool {
+        if self.now() < self.next_repetition(next_try) {
+            return false;
+        }
+        let mut repetitions = self.repetitions.take().expect("the phase has begun with them");
+
+        if self.unserved.owed().is_empty() {
+            self.phases.current = Phase::Done;
+        } else if let Some(queued) = repetitions.queue.pop_front() {
+            self.send_probe(&mut repetitions, queued);
+        } else {
+            self.next_try(&mut repetitions, actions);
+        }
+        self.repetitions = Some(repetitions);
+        true
     }
 
     /// Takes a message to a client, if requests are being repeated. The reply to an `init` goes its usual way.
     #[inline]
-    pub(super) fn take_reply_to_repetition(&mut self, node: usize, client: Address) -> bool {
-        let Some(repetitions) = &self.repetitions else { return false };
+    pub(super) fn take_reply_to_repetition(&mut self, node: usize, client: Address, line: &str) -> bool {
+        let Some(repetitions) = &mut self.repetitions else { return false };
         if self.clients.requests.get(client).is_some() {
             return false;
         }
 
-        match repetitions.clients.get(&client) {
-            Some(request) => _ = self.unanswered.last.remove(request),
-            // The node is still working off earlier requests.
-            None => self.unanswered.last.retain(|(other, _), _| *other != node),
+        let body = body_of(line).unwrap_or_default();
+        let msg_id = body.get("in_reply_to").and_then(Value::as_i64).and_then(|id| u64::try_from(id).ok());
+
+        match msg_id.and_then(|id| repetitions.sent.get(&id)).filter(|(sender, _)| *sender == client) {
+            Some((_, probe)) => self.unserved.probe_answered(probe, &body),
+            None => self.unserved.late_reply(node, &body),
+        }
+        if msg_id == Some(repetitions.next_msg_id - 1) {
+            repetitions.next_probe = Duration::ZERO;
         }
         true
     }
 
-    fn repeat_requests(&mut self) {
-        let requests: Vec<_> =
-            self.unanswered.last.iter().map(|(key, it)| (key.clone(), it.body.clone())).collect();
+    fn next_try(&mut self, repetitions: &mut Repetitions, actions: &mut Vec<BackendAction>) {
+        repetitions.is_over = repetitions.length >= self.length_of_last_try(repetitions);
 
-        for ((node, kind), body) in requests {
-            let client = self.transport.network.open_client();
-            self.repetitions.as_mut().expect("they have begun").clients.insert(client, (node, kind));
+        if repetitions.tries == 0 {
+            // A run without a recovery has left its faults as they were.
+            for kind in self.faults.possibly_active(&self.config) {
+                self.inject(&Fault::End(kind), actions);
+            }
+        } else if repetitions.tries == 1 || repetitions.is_over {
+            // This replays the history through the model, which most runs have no need for.
+            let network = &self.transport.network;
+            let sent = repetitions.sent.values();
+            let probes: Vec<_> =
+                sent.map(|(client, probe)| (op_of_request(&probe.body), &**network.name(*client))).collect();
+            self.unserved.consult_model(&repetitions.recording.run.history, &probes);
+        }
+        if repetitions.is_over || self.unserved.owed().is_empty() {
+            self.phases.current = Phase::Done;
+            return;
+        }
 
-            let message = self.transport.prepare_request(client, node, body.fields(), Some(1), None);
-            self.send(message);
+        repetitions.tries += 1;
+        repetitions.length = FIRST_TRY.max(2 * repetitions.length);
+        self.phases.current = Phase::Repeating { next: self.now() + repetitions.length };
+
+        self.queue_owed_requests(repetitions);
+        if repetitions.tries > 1 && self.workload.has_repeatable_load() {
+            self.queue_load(repetitions);
         }
     }
 
-    fn time_for_reply(&self) -> Duration {
-        let timeouts = self.unanswered.last.values().map(|request| request.timeout);
-        let patience = timeouts.fold(self.config.time_to_recover().max(RECOVERY_TIME), Duration::max);
+    /// Plans the owed requests for the first half of a try, each at its own node first.
+    fn queue_owed_requests(&self, repetitions: &mut Repetitions) {
+        let mut probes = Vec::new();
 
-        patience.saturating_add(self.config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY))
+        for owed in self.unserved.owed() {
+            let request = &owed.request;
+            let mut nodes: Vec<_> = self.nodes_with_clients().collect();
+            nodes.retain(|node| *node == request.node || owed.need != Need::Reply);
+            nodes.sort_by_key(|node| *node != request.node);
+
+            probes.extend(nodes.into_iter().map(|node| {
+                let (kind, body) = (owed.kind.clone(), request.body.clone());
+                (Probe { kind, body, node, repeats: Some(request.invocation) }, request.worker)
+            }));
+        }
+
+        let wait = Some(share_of_half(repetitions.length, probes.len()));
+        let nodes = self.roster().len();
+        repetitions.queue.extend(probes.into_iter().map(|(probe, worker)| QueuedProbe {
+            probe,
+            row: worker / nodes,
+            wait,
+        }));
     }
 
-    fn describe_silence(&self, length: Duration) -> Option<CheckResult> {
-        let example = self.unanswered.last.values().map(|request| request.invocation).min()?;
-        let describe = |(node, kind): &(usize, String)| format!("`{kind}` at {}", self.config.nodes[*node]);
-        let requests: Vec<String> = self.unanswered.last.keys().map(describe).collect();
+    /// Plans new operations of the load for the second half of a try.
+    fn queue_load(&self, repetitions: &mut Repetitions) {
+        let nodes: Vec<_> = self.nodes_with_clients().collect();
+        let workers: Vec<_> =
+            (0..self.clients.workers.len()).filter(|it| !self.main_phase.workers.is_idle(*it)).collect();
+        let wait = share_of_half(repetitions.length, nodes.len() * DRAWS_PER_TRY);
 
-        let text = format!(
-            "a node seems to hang: after the run, {} got no reply to {TRIES} more tries in {} s without faults.\n\
-             Look for a deadlock, or for a lost message that is never sent again.",
-            format::list(&requests, "and"),
-            length.as_secs()
-        );
+        let generator = repetitions.generator.get_or_insert_with(|| self.workload.generator());
+        let mut random = Streams::new(self.config.seed).stream("operations.repeated");
+        random.seek(repetitions.tries.into(), 0);
 
-        // The result's `error` stays without the settings, for tests that can't change them.
-        let explanation = format!(
-            "{text}\nIf the node needs longer, raise `recovery_time`. \
-             If it may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))` or `--availability 0`"
-        );
-        Some(Cause::NoReply.unknown(text).explain(Some(explanation)).prove(Evidence::of([example])))
+        for &worker in workers.iter().cycle().take(DRAWS_PER_TRY) {
+            let context = self.clients.generator_context(worker, &self.config, self.roster());
+            let mut op = generator.next(&mut random, &context, self.main_elapsed());
+            let wait = (Sending::detach(&mut op) != Some(Sending::OneWay)).then_some(wait);
+            let body = self.workload.request(&op);
+
+            repetitions.queue.extend(nodes.iter().map(|&node| QueuedProbe {
+                probe: Probe { kind: op.f.to_string(), body: body.clone(), node, repeats: None },
+                row: worker / self.roster().len(),
+                wait,
+            }));
+        }
     }
+
+    fn send_probe(&mut self, repetitions: &mut Repetitions, QueuedProbe { probe, row, wait }: QueuedProbe) {
+        if !self.unserved.is_needed(&probe) {
+            return;
+        }
+
+        // A user's protocol may tie a lock or a session to a client, so the node's own clients ask where it has some.
+        let workers = self.clients.workers.iter().skip(probe.node).step_by(self.roster().len());
+        let own = workers.clone().nth(row).or(workers.clone().next()).and_then(|worker| worker.client);
+        let own = own.filter(|_| !is_of_maelstrom(self.workload));
+        let client = own.unwrap_or_else(|| self.transport.network.open_client());
+
+        let msg_id = wait.map(|_| repetitions.next_msg_id);
+        let message = self.transport.prepare_request(client, probe.node, probe.body.fields(), msg_id, None);
+        self.send(message);
+
+        repetitions.sent.insert(repetitions.next_msg_id, (client, probe));
+        repetitions.next_msg_id += 1;
+        repetitions.next_probe = self.now() + wait.unwrap_or_default();
+    }
+
+    fn nodes_with_clients(&self) -> impl Iterator<Item = usize> {
+        self.roster().members().filter(|node| self.roster().has_clients(*node))
+    }
+
+    /// Returns the length that a try needs to be the last one. All tries together then last at least three times the time for a reply.
+    fn length_of_last_try(&self, repetitions: &Repetitions) -> Duration {
+        let timeouts = self.unserved.owed().iter().map(|owed| owed.request.timeout);
+        let timeout = timeouts.fold(self.config.time_to_recover().max(RECOVERY_TIME), Duration::max);
+        let for_reply = timeout.saturating_add(self.config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY));
+
+        let length = for_reply.saturating_add(for_reply / 2);
+        if is_of_maelstrom(self.workload) {
+            return length;
+        }
+
+        // A lease that a fast clock has stamped lasts longer by that clock's error.
+        let faults = repetitions.recording.run.faults.lasting.iter();
+        let clock_errors = faults.flat_map(|(_, fault)| match fault {
+            Fault::SetClocks { ahead_ms } => &ahead_ms[..],
+            _ => &[],
+        });
+        let clock_error = clock_errors.map(|(_, ms)| Duration::from_millis(ms.unsigned_abs())).max();
+        length.max(MIN_LAST_TRY).saturating_add(clock_error.unwrap_or_default().min(MAX_CLOCK_ERROR))
+    }
+}
+
+/// Divides half of a try's length among a number of probes.
+fn share_of_half(length: Duration, probes: usize) -> Duration {
+    length / 2 / u32::try_from(probes.max(1)).unwrap_or(u32::MAX)
 }

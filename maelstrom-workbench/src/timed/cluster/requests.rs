@@ -12,6 +12,7 @@ use crate::{
     Value,
     harness::{
         derived::{DerivedCalls, DerivedLoad},
+        detectors::unserved::Request,
         handshake::{HandshakeError, INIT_MSG_ID, Stage, init_request_of},
         network::{Address, InFlight},
         operation::Completion,
@@ -28,7 +29,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn handle_reply(&mut self, message: &InFlight) {
-        if self.take_reply_to_repetition(message.src.0, message.dest) {
+        if self.take_reply_to_repetition(message.src.0, message.dest, &message.line) {
             return;
         }
 
@@ -119,7 +120,8 @@ impl Cluster<'_> {
             }
             Requester::Handshake(node, stage) => self.handle_set_up_reply(node, stage, reply),
             Requester::Worker(worker) => {
-                self.unanswered.ended(worker, &self.clients.workers[worker], reply.is_some(), &self.config);
+                let client = &self.clients.workers[worker];
+                self.unserved.ended(worker, reply.as_ref(), |body| client.request_type(body));
                 self.continue_operation(worker, reply);
             }
         }
@@ -228,10 +230,15 @@ impl Cluster<'_> {
 
                 // After a fault, silence proves nothing.
                 if self.faults.is_empty() {
-                    self.mistakes.note_request(self.recording.now, header, client.request_type(&body));
+                    self.mistakes.note_request(
+                        self.recording.now,
+                        header,
+                        client.request_type(&body).into_owned(),
+                    );
                 }
+                let (timeout, invocation) = (client.timeout(&self.config), client.invocation);
                 self.send_request(Requester::Worker(worker), header, &body);
-                self.unanswered.requested(worker, header.node, body);
+                self.unserved.requested(Request { body, worker, node: header.node, timeout, invocation });
             }
             NextMove::Complete(completion) => {
                 let elapsed = self.main_elapsed();

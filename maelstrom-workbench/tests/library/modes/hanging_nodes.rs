@@ -1,4 +1,6 @@
-//! A node that stays silent when all faults have ended does not pass, unless its requests may block.
+//! In Maelstrom's workloads, a node that stays silent when all faults have ended does not pass. A request that a model refuses may block.
+//!
+//! `serving_again.rs` has the rules for a user's own protocol.
 
 use std::{cell::Cell, collections::BTreeSet, time::Duration};
 
@@ -13,18 +15,6 @@ use maelstrom_workbench::{
 use crate::support::panics::panic_of;
 
 const REMEDY: &str = "`.availability(RequiredAvailability::AtLeast(0.0))`";
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Tickets(u64);
-
-#[maelstrom::node]
-impl Tickets {
-    #[rpc(reply(ticket))]
-    fn take(&mut self) -> u64 {
-        self.0 += 1;
-        self.0
-    }
-}
 
 /// Asks `n0` only when its queue was empty, so one lost message stops it for good, unless it `asks_each_time`.
 #[derive(Debug, Hash)]
@@ -41,8 +31,8 @@ impl Proxy {
         Self { asks_each_time, last: 0, queue: Vec::new() }
     }
 
-    #[rpc(reply(ticket))]
-    fn take(&mut self, ctx: &Context<Self>) -> Later<u64> {
+    #[rpc(reply(id))]
+    fn generate(&mut self, ctx: &Context<Self>) -> Later<u64> {
         let (reply, later) = ctx.later();
         if self.queue.is_empty() || self.asks_each_time {
             ctx.peer("n0").ask();
@@ -64,8 +54,8 @@ impl Proxy {
 }
 
 fn proxies(asks_each_time: bool) -> Simulation<Proxy> {
-    let test = Simulation::<Proxy>::model::<Tickets>().nodes(3).config(move |_| asks_each_time);
-    test.time_limit(Duration::from_secs(10)).load(|proxy, _| proxy.take().into())
+    let test = Simulation::<Proxy>::new(UniqueIds).nodes(3).config(move |_| asks_each_time);
+    test.time_limit(Duration::from_secs(10))
 }
 
 fn partitions() -> Nemesis {

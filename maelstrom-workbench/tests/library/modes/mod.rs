@@ -14,6 +14,7 @@ mod ready_properties;
 mod restarts;
 mod roles;
 mod scenarios;
+mod serving_again;
 mod setups;
 mod shared_rules;
 mod waits;

@@ -211,7 +211,7 @@ fn a_request_with_the_name_of_an_operation_of_kafka_counts_like_any_other() {
 #[test]
 fn a_request_that_nearly_always_fails_is_a_warning_unless_there_are_faults() {
     let failing = worn().load(|node, _| node.fail().into());
-    let hanging = worn().load(|node, _| node.hang().into());
+    let hanging = worn().load(|node, _| node.hang().into()).allow_unanswered("hang");
 
     assert_says(&Mode::TIMED, &failing, Verdict::Valid, "`fail` requests failed or got no reply");
     assert_says(&Mode::TIMED, &hanging, Verdict::Valid, "`hang` requests failed or got no reply");

@@ -17,6 +17,7 @@ use crate::{
         properties::TrafficWatch,
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
         workload::Op,
+        workload::is_of_maelstrom,
     },
     model_check::{
         NodeIndex, TraceRecording, doubt::SearchLimit, ids::MessageId, participant::Failure,
@@ -175,10 +176,17 @@ impl FairRun<'_> {
                 }
                 let request = space.messages.get(call.request);
 
+                let (workload, kind) = (space.setup.workload(), &request.label().kind);
+
                 space.verdicts.unanswered.add_endless(request, || {
+                    let is_specified = is_of_maelstrom(workload) || workload.has_model_of(kind);
+                    if !is_specified || space.setup.test.config.allowed_unanswered.contains(kind) {
+                        return true;
+                    }
+
                     let events = space.clients.histories.all_events(state.history);
                     let recording = TraceRecording::from_events(&space.setup, &space.messages, &events);
-                    space.setup.workload().may_block(recording.history(), &request.label().kind)
+                    workload.model_refuses(recording.history(), &[], kind, &|_| true)
                 });
             }
         }

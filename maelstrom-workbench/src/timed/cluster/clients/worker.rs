@@ -1,6 +1,6 @@
 //! A worker of the load, and its operations from their invocation to their completion.
 
-use std::time::Duration;
+use std::{borrow::Cow, time::Duration};
 
 use super::{PatientCall, RequestHeader, patient_call::AttemptEnd};
 use crate::{
@@ -30,8 +30,8 @@ use crate::{
 pub(crate) struct Worker<'w> {
     workload: &'w dyn Workload,
     pub(super) process: u64,
-    client: Option<Address>,
-    next_msg_id: u64,
+    pub(crate) client: Option<Address>,
+    pub(crate) next_msg_id: u64,
     /// The current operation, and the index of its invocation in the history.
     op: Option<Op>,
     pub(crate) invocation: usize,
@@ -125,11 +125,11 @@ impl<'w> Worker<'w> {
     }
 
     /// Returns the type of a request of the current operation.
-    pub(crate) fn request_type(&self, request: &RequestBody) -> String {
+    pub(crate) fn request_type(&self, request: &RequestBody) -> Cow<'_, str> {
         match (&self.op, &self.session) {
             // An operation without a session is one request, so there is no need to parse it.
-            (Some(op), None) => op.f.to_string(),
-            _ => request.message_type(),
+            (Some(op), None) => Cow::Borrowed(&op.f),
+            _ => request.message_type().into(),
         }
     }
 

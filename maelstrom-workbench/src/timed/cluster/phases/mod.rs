@@ -52,7 +52,7 @@ pub(crate) enum Phase {
     Jumping { until: Duration },
     /// Clients perform final operations.
     Final(Box<FinalOperations>),
-    /// The run is over, and the requests without a reply are repeated, next at this time.
+    /// The run is over, and the unserved requests are repeated. The next try begins at this time.
     Repeating { next: Duration },
     /// The run has ended normally, or at a limit.
     Done,

@@ -250,7 +250,8 @@ fn problems(outcome: &Outcome) -> Vec<&str> {
 /// Returns the warnings, without those of a busy machine.
 fn warnings(outcome: &Outcome) -> Vec<&str> {
     let kinds = [DiagnosticKind::FellBehind, DiagnosticKind::LateInit, DiagnosticKind::LateSetUp];
-    let of_machine = kinds.map(|kind| outcome.run.warning(kind).map_or_default(|warning| warning.text));
+    let of_machine =
+        kinds.map(|kind| outcome.run.warning(kind).map_or_default(|warning| warning.text.clone()));
 
     outcome.run.warnings.iter().filter(|text| !of_machine.contains(text)).map(String::as_str).collect()
 }

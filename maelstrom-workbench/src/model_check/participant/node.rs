@@ -13,13 +13,11 @@ use super::{
 use crate::{
     base::layout::NodeChange,
     harness::{
-        detectors::{
-            abandoned_data::DataOwners,
-            unreadable::{Finding, Weight},
-        },
+        detectors::{abandoned_data::DataOwners, unreadable::Finding},
         handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
+        record::Severity,
     },
     model_check::{
         hashing::{Digest, PinnedHash},
@@ -253,7 +251,7 @@ impl RunningNode {
         unreadable.sent(&self.plan, output);
         self.findings = unreadable.findings(output);
 
-        match self.findings.iter().position(|finding| finding.weight == Weight::Problem) {
+        match self.findings.iter().position(|finding| finding.severity == Severity::Invalid) {
             Some(position) => Err(Failure::Unreadable(Box::new(self.findings.remove(position)))),
             None => Ok(()),
         }

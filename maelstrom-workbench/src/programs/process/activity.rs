@@ -1,7 +1,6 @@
 //! What the system knows of a program's use of processors, so that a busy machine is not taken for a slow node.
 
 use std::{
-    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},

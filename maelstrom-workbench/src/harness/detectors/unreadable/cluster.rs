@@ -11,15 +11,15 @@ use crate::{
     },
     harness::{
         detectors::{
-            unreadable::{Finding, Peer, Runtime, Watch, Weight},
+            unreadable::{Finding, Peer, Runtime, Watch},
             unseen_errors::UnseenErrors,
         },
         network::{InFlight, Network},
-        record::{Diagnostic, DiagnosticKind},
+        record::{Diagnostic, DiagnosticKind, Severity},
     },
 };
 
-/// The number of causes of each weight that are reported. Names in a path can be data, so there may be any number.
+/// The number of causes of each severity that are reported. Names in a path can be data, so there may be any number.
 const MAX_CAUSES: usize = 10;
 
 /// The watches of a cluster's nodes, and what they have found.
@@ -113,11 +113,8 @@ impl Unreadable {
 
     /// Returns the findings that are no problems, when the run has ended.
     pub(crate) fn warnings(&self, has_failed: bool) -> Vec<Diagnostic> {
-        let is_shown = |finding: &&Finding| match finding.weight {
-            Weight::Explanation => has_failed,
-            Weight::Warning => true,
-            Weight::Problem => false,
-        };
+        let is_shown =
+            |it: &&Finding| it.severity == Severity::Warning || has_failed && it.severity == Severity::Note;
         let mut warnings: Vec<_> = self.findings.values().filter(is_shown).map(Finding::to_warning).collect();
 
         if has_failed {
@@ -140,8 +137,9 @@ impl Unreadable {
         let cause = finding.cause();
         let findings = &self.findings;
 
-        let is_known = findings.get(&cause).is_some_and(|known| known.weight >= finding.weight);
-        if is_known || findings.values().filter(|known| known.weight == finding.weight).count() >= MAX_CAUSES
+        let is_known = findings.get(&cause).is_some_and(|known| known.severity >= finding.severity);
+        if is_known
+            || findings.values().filter(|known| known.severity == finding.severity).count() >= MAX_CAUSES
         {
             return None;
         }
@@ -149,12 +147,12 @@ impl Unreadable {
         // The node that could not read it has named both ends, which one that passes its error on may not know.
         let finding = match findings.get(&cause) {
             Some(known) if known.is_refusal() && finding.is_refusal() => {
-                known.clone().with_weight(finding.weight)
+                known.clone().with_severity(finding.severity)
             }
             _ => finding,
         };
 
-        let is_problem = finding.weight == Weight::Problem;
+        let is_problem = finding.severity == Severity::Invalid;
         let problem = is_problem
             .then(|| Diagnostic::new(DiagnosticKind::Unreadable(cause.clone()), finding.to_string()));
 

@@ -5,28 +5,17 @@ use std::fmt;
 use super::symptom::Flaw;
 use crate::{
     base::history::without_numbers,
-    harness::record::{Diagnostic, DiagnosticKind},
+    harness::record::{Diagnostic, DiagnosticKind, Severity},
 };
 
 /// Something that a node could not read.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
-    pub(crate) weight: Weight,
+    pub(crate) severity: Severity,
     /// The node, with its version.
     pub(super) reader: String,
     pub(super) subject: Subject,
     pub(super) flaw: Flaw,
-}
-
-/// What a finding says about a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Weight {
-    /// Compatible nodes do this too, so it only explains a failure.
-    Explanation,
-    /// It is more likely a bug than not.
-    Warning,
-    /// It is a bug.
-    Problem,
 }
 
 /// What could not be read. Senders have their versions.
@@ -89,8 +78,8 @@ impl Finding {
         )
     }
 
-    pub(crate) fn with_weight(self, weight: Weight) -> Self {
-        Self { weight, ..self }
+    pub(crate) fn with_severity(self, severity: Severity) -> Self {
+        Self { severity, ..self }
     }
 
     pub(crate) fn to_warning(&self) -> Diagnostic {
@@ -165,7 +154,7 @@ impl fmt::Display for Finding {
             Flaw::Invalid { field, reason } => write!(f, ": the field `{field}`: {reason}"),
         }?;
 
-        if self.is_refusal() && self.weight == Weight::Problem {
+        if self.is_refusal() && self.severity == Severity::Invalid {
             f.write_str(", and the sender passed that error on to a client")?;
         }
         write!(f, "\n{}", self.remedy())

@@ -1,16 +1,18 @@
 //! Messages and stored values that a node can't read, in a cluster with several versions or roles.
 //!
-//! | What can't be read | Weight | Why |
+//! | What can't be read | Severity | Why |
 //! | --- | --- | --- |
-//! | a one-way message, unless it is of an unknown type and optional | problem | neither node learns of it |
-//! | the fields of a request, a reply, or the detail of an error | problem | both nodes claim to know the type |
-//! | a request of an unknown type | explanation | that is how a new version finds out what its peer supports |
-//! | … and the sender passes the error on to a client | problem | it was not prepared for it |
-//! | a gossiped delta | problem | the node can't see data that it has a place for |
-//! | … because of an unknown variant or field | explanation | gossip keeps it for the versions that know it |
+//! | a one-way message, unless it is of an unknown type and optional | invalid | neither node learns of it |
+//! | the fields of a request, a reply, or the detail of an error | invalid | both nodes claim to know the type |
+//! | a request of an unknown type | note | that is how a new version finds out what its peer supports |
+//! | … and the sender passes the error on to a client | invalid | it was not prepared for it |
+//! | a gossiped delta | invalid | the node can't see data that it has a place for |
+//! | … because of an unknown variant or field | note | gossip keeps it for the versions that know it |
 //! | a stored value | warning | the node may discard it on purpose |
-//! | a value in a service | explanation | the node may read it again, as another type |
-//! | … and a handler or `init` fails with either error | problem | it needed the value |
+//! | a value in a service | note | the node may read it again, as another type |
+//! | … and a handler or `init` fails with either error | invalid | it needed the value |
+//!
+//! A note is shown only if the run fails, since compatible nodes cause it too.
 
 mod cluster;
 mod finding;
@@ -22,18 +24,18 @@ use maelstrom::{Error, ErrorCode, RawMessage, RawPayload};
 use maelstrom_check::__private::{MaxLength, prefix};
 use smol_str::{SmolStr, format_smolstr};
 
-pub(crate) use self::{
-    cluster::Unreadable,
-    finding::{Finding, Weight},
-};
+pub(crate) use self::{cluster::Unreadable, finding::Finding};
 use self::{
     finding::Subject,
     symptom::{BadMessage, Flaw},
 };
-use crate::base::{
-    journal::{RELIABLE, is_client},
-    keyed::without_key,
-    layout::{Layout, role_of},
+use crate::{
+    base::{
+        journal::{RELIABLE, is_client},
+        keyed::without_key,
+        layout::{Layout, role_of},
+    },
+    harness::record::Severity,
 };
 
 /// The number of received messages that are remembered. A node that is paused or slow handles them late.
@@ -168,7 +170,7 @@ impl Watch {
         let text = first_line(error.text(), MAX_TEXT);
 
         let direct = if is_client(&message.dest) {
-            self.unhandled_refusal(text, Weight::Problem)
+            self.unhandled_refusal(text, Severity::Invalid)
         } else {
             self.refusal(&message, error.code(), text, runtime)
         };
@@ -184,15 +186,15 @@ impl Watch {
         {
             Some(finding)
         } else if let Some((field, flaw)) = symptom::bad_delta(text) {
-            let weight = if flaw.is_addition() { Weight::Explanation } else { Weight::Problem };
-            Some(self.finding(weight, Subject::Delta { field: field.to_owned() }, flaw))
+            let severity = if flaw.is_addition() { Severity::Note } else { Severity::Invalid };
+            Some(self.finding(severity, Subject::Delta { field: field.to_owned() }, flaw))
         } else if text.starts_with("failed while ") || text.starts_with("panicked while ") {
             // A timer may probe with `?` until its peer is upgraded.
-            self.failure(text).or_else(|| self.unhandled_refusal(text, Weight::Warning))
+            self.failure(text).or_else(|| self.unhandled_refusal(text, Severity::Warning))
         } else if text.starts_with("invalid reply from ") {
-            self.bad_reply(text, Weight::Explanation)
+            self.bad_reply(text, Severity::Note)
         } else if text.starts_with("reading ") {
-            self.bad_value(text, Weight::Warning)
+            self.bad_value(text, Severity::Warning)
         } else {
             None
         }
@@ -216,7 +218,7 @@ impl Watch {
         let sender =
             if message.was_queued { message.sender.describe_writers() } else { message.sender.describe() };
         let subject = Subject::OneWay { kind: kind.to_owned(), sender };
-        (!is_excused).then(|| self.finding(Weight::Problem, subject, flaw))
+        (!is_excused).then(|| self.finding(Severity::Invalid, subject, flaw))
     }
 
     /// Examines an error with which the node answers another one.
@@ -233,27 +235,27 @@ impl Watch {
 
         let id = reply.body.in_reply_to?;
         let request = self.latest(|it| it.msg_id == Some(id) && it.sender.name == reply.dest.as_str())?;
-        let (weight, flaw) = match symptom::refusal(text) {
+        let (severity, flaw) = match symptom::refusal(text) {
             // The error of a further request, which the handler has passed on.
             Some(refused) if !request.kind.ends_with(refused.kind) => return None,
-            Some(BadMessage { flaw: Flaw::UnknownType, .. }) => (Weight::Explanation, Flaw::UnknownType),
-            Some(BadMessage { flaw, .. }) => (Weight::Problem, flaw),
+            Some(BadMessage { flaw: Flaw::UnknownType, .. }) => (Severity::Note, Flaw::UnknownType),
+            Some(BadMessage { flaw, .. }) => (Severity::Invalid, flaw),
             None if request.sender.version == self.node.version => return None,
-            None if code == ErrorCode::NotSupported => (Weight::Explanation, Flaw::UnknownType),
+            None if code == ErrorCode::NotSupported => (Severity::Note, Flaw::UnknownType),
             None => {
                 // Handlers use this code too, such as for a client's bad request that was forwarded.
                 let may_be_own = runtime == Runtime::Ours || self.operations.contains(&request.kind);
-                let weight = if may_be_own { Weight::Explanation } else { Weight::Problem };
-                (weight, Flaw::Invalid { field: String::new(), reason: format!("{code}: {text}") })
+                let severity = if may_be_own { Severity::Note } else { Severity::Invalid };
+                (severity, Flaw::Invalid { field: String::new(), reason: format!("{code}: {text}") })
             }
         };
 
         let subject = Subject::Request { kind: request.kind.to_string(), sender: request.sender.describe() };
-        Some(self.finding(weight, subject, flaw))
+        Some(self.finding(severity, subject, flaw))
     }
 
     /// Examines an error with which a handler has failed, for another node's refusal of an unknown type.
-    fn unhandled_refusal(&self, text: &str, weight: Weight) -> Option<Finding> {
+    fn unhandled_refusal(&self, text: &str, severity: Severity) -> Option<Finding> {
         let kind = symptom::unknown_type_within(text)?;
         // If a client's own request was forwarded, it is the client that has probed.
         if self.operations.contains(kind) {
@@ -269,28 +271,28 @@ impl Watch {
         };
 
         let subject = Subject::Request { kind: kind.to_owned(), sender };
-        Some(Finding { weight, reader, subject, flaw: Flaw::UnknownType })
+        Some(Finding { severity, reader, subject, flaw: Flaw::UnknownType })
     }
 
     /// Examines an error with which a handler has failed, for a value or a reply that it has needed.
     fn failure(&self, text: &str) -> Option<Finding> {
-        self.bad_value(text, Weight::Problem).or_else(|| self.bad_reply(text, Weight::Problem))
+        self.bad_value(text, Severity::Invalid).or_else(|| self.bad_reply(text, Severity::Invalid))
     }
 
-    fn bad_value(&self, text: &str, weight: Weight) -> Option<Finding> {
+    fn bad_value(&self, text: &str, severity: Severity) -> Option<Finding> {
         let (place, flaw) = symptom::bad_value(text)?;
         let before = self.node.earlier.last().map(SmolStr::to_string);
-        Some(self.finding(weight, Subject::Stored { place, before }, flaw))
+        Some(self.finding(severity, Subject::Stored { place, before }, flaw))
     }
 
-    /// `of_service` is the weight if the reply is none of a node.
-    fn bad_reply(&self, text: &str, of_service: Weight) -> Option<Finding> {
+    /// `of_service` is the severity if the reply is none of a node.
+    fn bad_reply(&self, text: &str, of_service: Severity) -> Option<Finding> {
         let (sender, BadMessage { kind, flaw }) = symptom::bad_reply(text)?;
-        let (weight, sender) = match self.latest(|it| it.sender.name == sender && it.kind == kind) {
-            Some(reply) => (Weight::Problem, reply.sender.describe()),
+        let (severity, sender) = match self.latest(|it| it.sender.name == sender && it.kind == kind) {
+            Some(reply) => (Severity::Invalid, reply.sender.describe()),
             None => (of_service, sender.to_owned()),
         };
-        Some(self.finding(weight, Subject::Reply { kind: kind.to_owned(), sender }, flaw))
+        Some(self.finding(severity, Subject::Reply { kind: kind.to_owned(), sender }, flaw))
     }
 
     fn refusal_of(&self, kind: &str) -> Option<&Received> {
@@ -301,8 +303,8 @@ impl Watch {
         self.received.iter().rfind(|received| is_wanted(received))
     }
 
-    fn finding(&self, weight: Weight, subject: Subject, flaw: Flaw) -> Finding {
-        Finding { weight, reader: self.node.describe(), subject, flaw }
+    fn finding(&self, severity: Severity, subject: Subject, flaw: Flaw) -> Finding {
+        Finding { severity, reader: self.node.describe(), subject, flaw }
     }
 }
 

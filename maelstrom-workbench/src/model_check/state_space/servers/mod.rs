@@ -11,9 +11,7 @@ use super::State;
 use crate::{
     base::layout::NodeChange,
     harness::{
-        detectors::{unreadable::Weight, unseen_errors::UnseenErrors},
-        handshake::Stage,
-        properties::Member,
+        detectors::unseen_errors::UnseenErrors, handshake::Stage, properties::Member, record::Severity,
     },
     model_check::{
         hashing::Digest,
@@ -272,7 +270,8 @@ impl Servers {
         let findings: BTreeMap<_, _> =
             self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).compact_collect();
 
-        let shown = findings.into_values().filter(|finding| has_failed || finding.weight == Weight::Warning);
+        let shown =
+            findings.into_values().filter(|finding| has_failed || finding.severity == Severity::Warning);
         let mut warnings: Vec<String> =
             shown.map(|finding| finding.to_string().replace('\n', "; ")).collect();
 

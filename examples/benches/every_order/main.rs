@@ -31,6 +31,7 @@ fn main() {
     }
     let one_write = Simulation::<KvNode>::model::<KeyValue>()
         .nodes(3)
+        .fingerprint(|node| format!("{node:-?}"))
         .scenario(async |cluster| Ok(cluster.client("n0").write(json!("key"), json!(1)).await?));
     row("Raft, one write and two timers", one_write.every_order(bounds.timers(2))).assert_valid();
     let walks = bounds.timers(25).states(1_000).walks(measure::option("--walks", 100_000) as u64);

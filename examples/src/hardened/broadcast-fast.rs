@@ -47,7 +47,7 @@ const RESEND: Duration = Duration::from_millis(700);
 const SUSPICIOUS: Duration = Duration::from_millis(1_500);
 const DEAD: Duration = Duration::from_secs(5);
 
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub(crate) struct Broadcast {
     collect: Duration,
     /// All values, in the order in which they were received, and as a set.
@@ -63,7 +63,7 @@ pub(crate) struct Broadcast {
 }
 
 /// What is known of another node.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct Other {
     /// How much of its log was received without gaps, and whether there is a gap.
     have: usize,

@@ -410,6 +410,7 @@ mod tests {
                 let log = |node: &Logs| node.messages.get("a").cloned().unwrap_or_default();
                 log(nodes[0]).len() == 2 && log(nodes[0]) == log(nodes[1])
             })
+            .fingerprint(|node| format!("{node:-?}"))
             .every_order(Bounds::default().timers(3).losses(1).duplicates(1))
             .assert_valid();
     }

@@ -36,7 +36,7 @@ enum Kind {
     W,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct Registers {
     values: Gossip<BTreeMap<u64, Register<u64>>>,
 }

@@ -3,7 +3,7 @@
 use maelstrom::{Context, Durable, Handle, Result};
 
 /// A node of the queue. Jobs stay in both lists, so that a request has no effect when it is delivered a second time.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub struct Queue {
     /// The oldest job comes first.
     all: Durable<Vec<u64>>,

@@ -23,7 +23,7 @@ use std::collections::BTreeSet;
 
 use maelstrom::{Gossip, Result};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct GSet {
     elements: Gossip<BTreeSet<u64>>,
 }

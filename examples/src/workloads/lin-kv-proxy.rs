@@ -12,7 +12,7 @@
 use maelstrom::{Context, Result};
 use serde_json::Value;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct Proxy {}
 
 #[maelstrom::node]

@@ -170,6 +170,7 @@ mod tests {
                 cluster.client("n1").read(json!("x")).await?;
                 Ok(())
             })
+            .fingerprint(|node| format!("{node:-?}"))
             .every_order(Bounds::default().timers(2).losses(1))
             .assert_valid();
     }

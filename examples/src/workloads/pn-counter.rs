@@ -13,7 +13,7 @@
 
 use maelstrom::{Gossip, Result, gossip::Counter};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct PnCounter {
     counter: Gossip<Counter>,
 }

@@ -201,6 +201,7 @@ mod tests {
             .nodes(2)
             .scenario(append("n0", 1))
             .scenario(append("n1", 2))
+            .fingerprint(|node| format!("{node:-?}"))
             .every_order(Bounds::default().timers(2))
             .assert_valid();
     }

@@ -198,5 +198,6 @@ fn deep_a_deposed_leader_that_answers_reads_is_found_after_an_election() {
     cluster::<Paper>().in_order(&steps).assert_valid();
 
     // With a leader, operations succeed without any timer.
-    cluster::<Paper>().every_order(Bounds::default().after(ms(700)).time(TIME)).assert_valid();
+    let paper = cluster::<Paper>().fingerprint(|node| format!("{node:-?}"));
+    paper.every_order(Bounds::default().after(ms(700)).time(TIME)).assert_valid();
 }

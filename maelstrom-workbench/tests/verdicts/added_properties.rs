@@ -1,7 +1,7 @@
 //! The laws of adding a property: it hides the failure of no other, and one that always holds changes no verdict.
 
 use maelstrom::Node;
-use maelstrom_workbench::{__private::RUNS_PER_ROUND, Run, Simulation, checker::Verdict};
+use maelstrom_workbench::{__private::RUNS_PER_ROUND, Exploration, Run, Simulation, checker::Verdict};
 
 use crate::verdicts::{
     coverage::using,
@@ -70,7 +70,11 @@ pub(crate) fn check(test: &dyn Subject, limits: Option<&Limits>, seed: u64) -> O
             let results = [test.model_check(limits), extended.model_check(limits)];
 
             // A property may cost states, of which the bounds allow only so many.
-            if results.iter().any(|result| result.failure.is_none() && !result.is_complete) {
+            // With more states, the audit may also fail to verify merges by `Debug`.
+            let is_too_large = |result: &Exploration| {
+                !result.is_complete || result.to_string().contains("too large to verify")
+            };
+            if results.iter().any(|result| result.failure.is_none() && is_too_large(result)) {
                 return None;
             }
 

@@ -244,8 +244,10 @@ fn deep_a_program_has_the_same_states_as_its_node() {
     let bounds = Bounds::default().operations(1).timers(1).kills(1).time(Duration::from_secs(600));
     let of_program = program(env!("CARGO_BIN_EXE_lin-kv"), &["n0"], LinKv).every_order(bounds).unwrap();
     let of_node = Simulation::<KvNode<Paper>>::new(LinKv).nodes(1).every_order(bounds);
-    of_program.assert_valid();
-    assert!(of_program.to_string().contains("that were merged"), "{of_program}");
+    of_program.assert_not_found();
+    assert!(of_program.is_complete, "{of_program}");
+    // The node has only `Debug`, and the audit of a program is short.
+    assert!(of_program.to_string().contains("derive `Hash` for the node"), "{of_program}");
     assert_eq!(of_program.states, of_node.states);
 }
 

@@ -13,6 +13,7 @@ fn the_logs_of_5a_are_linearizable_in_every_order() {
             0 => logs.send("a".to_owned(), random.below(9)).into(),
             _ => logs.poll(BTreeMap::from([("a".to_owned(), 0)])).into(),
         })
+        .fingerprint(|node| format!("{node:-?}"))
         .every_order(Bounds::default())
         .assert_valid();
 }
@@ -26,6 +27,7 @@ fn the_logs_of_5b_are_linearizable_in_every_order() {
             0 => logs.send("a".to_owned(), random.below(9)).into(),
             _ => logs.poll(BTreeMap::from([("a".to_owned(), 0)])).into(),
         })
+        .fingerprint(|node| format!("{node:-?}"))
         .every_order(Bounds::default())
         .assert_valid();
 }
@@ -38,6 +40,7 @@ fn the_logs_of_5c_are_linearizable_in_every_order() {
             0 => logs.send("a".to_owned(), random.below(9)).into(),
             _ => logs.poll(BTreeMap::from([("a".to_owned(), 0)])).into(),
         })
+        .fingerprint(|node| format!("{node:-?}"))
         .every_order(Bounds::default())
         .assert_valid();
 }

@@ -146,14 +146,17 @@ fn async_nodes_and_parts_gossip() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_node_without_hash_is_model_checked_by_its_debug() {
-    Simulation::<Shop>::without_model()
+    let result = Simulation::<Shop>::without_model()
         .nodes(2)
         .scenario(async |cluster| Ok(cluster.client("n1").put("egg".to_owned()).await?))
         .eventually("all agree", |nodes| {
             *nodes[0].cart == *nodes[1].cart && *nodes[0].visits == *nodes[1].visits
         })
-        .every_order(Bounds::default().timers(1).kills(1).time(Duration::from_secs(3_600)))
-        .assert_valid();
+        .every_order(Bounds::default().timers(1).kills(1).time(Duration::from_secs(3_600)));
+
+    // The audit need not verify so large a search, which then is unknown.
+    result.assert_not_found();
+    assert!(result.is_complete, "{result}");
 }
 
 #[derive(Debug, Default)]

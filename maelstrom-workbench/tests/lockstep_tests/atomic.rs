@@ -73,7 +73,7 @@ impl Unversioned {
 }
 
 /// Shows each message after a delay. Only the senders of odd messages wait for that.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(crate) struct Board<const IS_DURABLE: bool> {
     shown: DurableMap<u64, ()>,
     delayed: DurableTimers<u64>,

@@ -100,9 +100,12 @@ impl Server {
     }
 }
 
+fn without_model<N: Node>() -> Simulation<N> {
+    Simulation::without_model().always_in_cluster("anything goes", |_| true)
+}
+
 fn server(has_model: bool, outage: Outage) -> Simulation<Server> {
-    let test =
-        if has_model { Simulation::<Server>::model::<Register>() } else { Simulation::without_model() };
+    let test = if has_model { Simulation::<Server>::model::<Register>() } else { without_model() };
 
     let test = test.nodes(1).config(move |_| outage).rate(20.0).time_limit(secs(6)).client_timeout(ms(200));
     test.load(|server, random| match random.below(3) {
@@ -357,7 +360,7 @@ fn with_four_clients<N: Node>(test: Simulation<N>) -> Simulation<N> {
 
 #[test]
 fn a_request_may_need_another_one_from_a_certain_client_first() {
-    let test = with_four_clients(Simulation::<Lock>::without_model());
+    let test = with_four_clients(without_model::<Lock>());
     let test =
         test.load(|lock, random| if random.coin() { lock.acquire().into() } else { lock.release().into() });
 
@@ -369,8 +372,8 @@ fn a_lock_that_nobody_releases_needs_a_model_or_an_exemption() {
     let acquiring = |test| with_four_clients::<Lock>(test).load(|lock, _| lock.acquire().into());
 
     acquiring(Simulation::model::<Lock>()).run().assert_valid();
-    acquiring(Simulation::without_model().allow_unanswered("acquire")).run().assert_valid();
-    assert_objects(&acquiring(Simulation::without_model()).run(), STOPPED);
+    acquiring(without_model().allow_unanswered("acquire")).run().assert_valid();
+    assert_objects(&acquiring(without_model()).run(), STOPPED);
 }
 
 /// Refuses each request that overlaps with one at another node, and each request in the last second of the load.
@@ -405,6 +408,6 @@ impl Contender {
 
 #[test]
 fn repeated_requests_do_not_abort_each_other() {
-    let test = Simulation::<Contender>::without_model().nodes(2).time_limit(secs(5));
+    let test = without_model::<Contender>().nodes(2).time_limit(secs(5));
     test.load(|contender, _| contender.write().into()).seeds(0..5).run().assert_valid();
 }

@@ -56,12 +56,12 @@ impl Outcomes {
     pub(crate) fn add(&mut self, run: &Run, load: &DerivedLoad) {
         self.runs += 1;
         self.add_history(&run.history, load);
-        self.add_evidence(&run.derived.evidence, &run.derived.handlers, run.seed);
+        self.add_evidence(&run.evidence, &run.handlers, run.seed);
         self.timers.add_run(run);
         let misfits = run.typed_warnings().filter(|it| it.kind == DiagnosticKind::OutdatedSchedule);
         self.misfits.extend(misfits.map(|it| it.text.clone()));
 
-        let facts = &run.derived.evidence.facts;
+        let facts = &run.evidence.facts;
 
         // Without the final year, only a row of timeouts shows a handler that polls for ever.
         if run.schedule.final_jumps.is_empty()

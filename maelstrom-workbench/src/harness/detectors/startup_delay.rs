@@ -8,14 +8,8 @@ use crate::harness::record::{Diagnostic, Run};
 pub(crate) struct StartupHolds {
     /// The nodes whose messages wait, with the time of the first.
     since: BTreeMap<usize, Duration>,
-    ended: Vec<Hold>,
-}
-
-#[derive(Clone, Copy)]
-struct Hold {
-    node: usize,
-    start: Duration,
-    end: Duration,
+    /// The nodes whose messages have waited, with the start and the end of each wait.
+    ended: Vec<(usize, Duration, Duration)>,
 }
 
 impl StartupHolds {
@@ -26,7 +20,7 @@ impl StartupHolds {
         } else if !self.since.is_empty()
             && let Some(start) = self.since.remove(&node)
         {
-            self.ended.push(Hold { node, start, end: now });
+            self.ended.push((node, start, now));
         }
     }
 
@@ -35,11 +29,11 @@ impl StartupHolds {
         const AT_ONCE: Duration = Duration::from_millis(10);
 
         let failure = run.problems.first()?.time;
-        let lasting = self.since.iter().map(|(&node, &start)| Hold { node, start, end: run.duration });
+        let lasting = self.since.iter().map(|(&node, &start)| (node, start, run.duration));
 
         let holds = self.ended.iter().copied().chain(lasting);
-        let holds = holds.filter(|hold| hold.start < failure && hold.end > run.history_start + AT_ONCE);
-        let (length, node) = holds.map(|hold| (hold.end.saturating_sub(hold.start), hold.node)).max()?;
+        let holds = holds.filter(|(_, start, end)| *start < failure && *end > run.history_start + AT_ONCE);
+        let (length, node) = holds.map(|(node, start, end)| (end.saturating_sub(start), node)).max()?;
 
         Some(Diagnostic::remark(format!(
             "the runtime held back the first messages of {} for {} ms, as it does at start-up until a node receives one",

@@ -332,6 +332,31 @@ fn an_older_committed_offset_is_valid_if_another_process_may_have_committed_it()
     assert_eq!(judged(&format!("{sent}{meanwhile}")), Verdict::Valid);
 }
 
+#[test]
+fn a_node_may_list_the_offset_after_the_older_commit_of_another_process() {
+    let polls = r#"
+        2 invoke poll [["poll"]]
+        1 invoke poll [["poll"]]
+        1 ok poll [["poll",{"k":[[0,0],[1,10],[2,20],[3,30]]}]]
+        2 ok poll [["poll",{"k":[[0,0]]}]]
+        1 invoke assign ["k"]
+        1 ok assign ["k"]
+    "#;
+    let judged = |listed: u32| {
+        let mut operations = history(&(sends(0..4) + polls)).operations().to_vec();
+        let committed = json(&format!(r#"{{"k":{listed}}}"#));
+        operations.last_mut().unwrap().further.insert("committed".to_owned(), committed);
+
+        let mut history = History::new();
+        for operation in operations {
+            history.push(operation).unwrap();
+        }
+        check("kafka", &history, &Options::default()).unwrap().verdict()
+    };
+
+    assert_eq!([0, 1, 2].map(judged), [Verdict::Valid, Verdict::Valid, Verdict::Invalid]);
+}
+
 /// Acknowledged sends by process 0 to key k, with these offsets. Each message is ten times its offset.
 fn sends(offsets: std::ops::Range<u32>) -> String {
     let send = |offset: u32| {

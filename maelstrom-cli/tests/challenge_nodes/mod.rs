@@ -197,7 +197,10 @@ impl Logs {
     async fn commit_offsets(node: &Handle<Self>, ctx: &Context<Self>, offsets: Offsets) -> Result<()> {
         for (key, offset) in offsets {
             if is("private") {
-                node.with(|node| node.commits.insert(key, offset));
+                node.with(|node| {
+                    let commit = node.commits.entry(key).or_default();
+                    *commit = offset.max(*commit);
+                });
             } else {
                 ctx.seq_kv().write(key, offset).await?;
             }

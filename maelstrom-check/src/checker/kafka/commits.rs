@@ -59,9 +59,10 @@ pub(super) fn lost(operations: &Operations<'_>) -> Vec<LostCommit> {
         let commits = commits(operations);
         suspects.retain(|suspect| {
             let began = operations.history.other_half(suspect.earlier).unwrap_or(suspect.earlier);
-            let last = suspect.now.and_then(|offset| commits.get(&(suspect.key, offset)));
+            // A node may list the offset after the one that was committed.
+            let sources = suspect.now.into_iter().flat_map(|now| [now, now.saturating_sub(1)]);
             // Otherwise another process can have committed the later offset since.
-            last.is_none_or(|last| *last <= began)
+            sources.filter_map(|offset| commits.get(&(suspect.key, offset))).all(|last| *last <= began)
         });
     }
     suspects

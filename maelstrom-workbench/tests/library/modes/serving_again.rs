@@ -284,6 +284,11 @@ impl Member {
 
         if (start..end).contains(&ctx.now()) { Ok(()) } else { refuse(SILENCE).await }
     }
+
+    #[rpc(reply(value))]
+    fn read(&self) -> u64 {
+        0
+    }
 }
 
 fn members(shifts: [(u64, u64); 3]) -> Simulation<Member> {
@@ -327,7 +332,7 @@ fn a_request_of_the_model_that_never_got_a_reply_has_to_get_one_or_be_exempt() {
     let test = || {
         let test = Simulation::<Member>::model::<Register>().nodes(3);
         let test = test.config(|_| [(Duration::ZERO, NEVER), Default::default(), Default::default()]);
-        test.load(|member, _| member.write(1).into())
+        test.load(|member, random| if random.coin() { member.write(0).into() } else { member.read().into() })
     };
     assert!(stuck(test()));
     assert!(!stuck(test().allow_unanswered("write")));

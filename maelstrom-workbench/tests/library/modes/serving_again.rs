@@ -331,7 +331,7 @@ fn a_request_of_the_model_that_never_got_a_reply_has_to_get_one_or_be_exempt() {
     };
     let test = || {
         let test = Simulation::<Member>::model::<Register>().nodes(3);
-        let test = test.config(|_| [(Duration::ZERO, NEVER), Default::default(), Default::default()]);
+        let test = test.config(|_| [NEVER, Duration::ZERO, Duration::ZERO].map(|end| (Duration::ZERO, end)));
         test.load(|member, random| if random.coin() { member.write(0).into() } else { member.read().into() })
     };
     assert!(stuck(test()));

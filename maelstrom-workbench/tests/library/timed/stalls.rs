@@ -30,11 +30,13 @@ impl Account {
     }
 }
 
+/// Without the exemption, a deadlock would make the run unknown.
 fn accounts() -> Simulation<Account> {
     Simulation::<Account>::without_model()
         .nodes(2)
         .latency(Duration::from_millis(10))
         .load(|account, _| account.transfer().into())
+        .allow_unanswered("transfer")
         .always("anything", |_| true)
 }
 

@@ -18,7 +18,8 @@ pub fn stat_fields(folder: impl AsRef<Path>) -> Option<String> {
     Some(read(folder.as_ref().join("stat"))?.rsplit_once(") ")?.1.to_owned())
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
+#[cfg(target_os = "linux")]
 pub(super) mod tests {
     use super::*;
 

@@ -1,6 +1,6 @@
 //! The criteria of the extra checks, on recorded histories of two nodes. Even processes use n0, and odd ones n1.
 
-use maelstrom_workbench::__private::{self, DiagnosticKind};
+use maelstrom_workbench::{__private::DiagnosticKind, Diagnostic};
 
 use super::*;
 
@@ -125,7 +125,7 @@ fn a_write_is_lost_only_if_it_was_acknowledged_and_no_node_ever_returns_it() {
 #[test]
 fn only_lag_near_the_final_reads_excuses_a_lost_write() {
     let mut run = settled("ok", &NULL_EVERYWHERE);
-    run.warn([__private::Warning { text: String::new(), kind: DiagnosticKind::FellBehind }]);
+    run.warn([Diagnostic::new(DiagnosticKind::FellBehind, "")]);
     assert_eq!(verdict(&run), Verdict::Invalid);
 
     run.lateness.is_near_final_reads = true;

@@ -245,7 +245,10 @@ fn lock(ended: &Mutex<Vec<Ended>>) -> MutexGuard<'_, Vec<Ended>> {
 
 #[cfg(test)]
 mod tests {
-    use maelstrom_workbench::__private::{Diagnostic, DiagnosticKind, Transcript};
+    use maelstrom_workbench::{
+        __private::{DiagnosticKind, Transcript},
+        Diagnostic,
+    };
 
     use super::*;
     use crate::{arguments::Test, test::Transcribed};

@@ -18,6 +18,7 @@ use std::{
 use maelstrom::{ErrorCode, driver_api::once::KEYED};
 use maelstrom_check::__private::Cause;
 
+use super::mistakes::shown_name;
 use crate::{
     Value,
     base::history::History,
@@ -71,6 +72,8 @@ pub(crate) struct Owed {
     pub(crate) need: Need,
     /// The last error with which each node has answered a repeated request of this type.
     errors: BTreeMap<usize, ErrorCode>,
+    /// The text of the last of those errors.
+    last_error: String,
 }
 
 /// What settles an [`Owed`] request.
@@ -142,6 +145,7 @@ impl<'w> Unserved<'w> {
                     request: Request { body: without_key(&request.body, self.workload), ..*request },
                     need,
                     errors: BTreeMap::new(),
+                    last_error: String::new(),
                 });
             };
 
@@ -178,7 +182,10 @@ impl<'w> Unserved<'w> {
             if owed.kind != probe.kind {
                 return true;
             }
-            owed.errors.extend(error.map(|error| (probe.node, error.code)));
+            if let Some(error) = error {
+                owed.errors.insert(probe.node, error.code);
+                owed.last_error = shown_name(reply.get("text").and_then(Value::as_str).unwrap_or_default());
+            }
 
             let is_same = probe.repeats == Some(owed.request.invocation);
             let is_own_reply = is_same && probe.node == owed.request.node;
@@ -202,8 +209,16 @@ impl<'w> Unserved<'w> {
     }
 
     /// Drops the requests that the model may refuse, given the history and then the `probes`, each with its sender.
-    pub(crate) fn consult_model(&mut self, history: &History, probes: &[(Op, &str)]) {
+    pub(crate) fn consult_model(&mut self, history: &History, probes: &[(&Probe, &str)]) {
         let Self { workload, by_type, owed, .. } = self;
+        let as_call = |&(probe, sender): &(&Probe, _)| (op_of_request(&probe.body), sender);
+        let all: Vec<_> = probes.iter().map(as_call).collect();
+
+        // The model refuses the second copy of a `create`. That can explain why one request waits, but not why its whole type is down.
+        let drawn = || probes.iter().filter(|(probe, _)| probe.repeats.is_none());
+        let first_node = drawn().next().map(|(probe, _)| probe.node);
+        let without_copies: Vec<_> =
+            drawn().filter(|(probe, _)| Some(probe.node) == first_node).map(as_call).collect();
 
         owed.retain(|owed| {
             // Nodes that have replied with an error of the model don't wait in its place. So a `cas` has no excuse, but a blocking lock has.
@@ -212,6 +227,7 @@ impl<'w> Unserved<'w> {
                     || owed.errors.values().any(|code| code.name() == error)
                     || !by_type[&owed.kind].errors.contains(error)
             };
+            let probes = if owed.need == Need::Service { &without_copies } else { &all };
             !workload.model_refuses(history, probes, &owed.kind, &excuses)
         });
     }
@@ -304,7 +320,9 @@ impl Owed {
             })
             .collect();
         let replies = if errors.is_empty() { "no reply".to_owned() } else { errors.join("; ") };
-        format!("`{}` ({replies})", self.kind)
+        let text =
+            if self.last_error.is_empty() { String::new() } else { format!(": {:?}", self.last_error) };
+        format!("`{}` ({replies}{text})", self.kind)
     }
 }
 
@@ -313,7 +331,10 @@ fn exemption_advice<'k>(kinds: impl IntoIterator<Item = &'k str>) -> String {
     let kinds: BTreeSet<_> = kinds.into_iter().collect();
     let calls: Vec<_> = kinds.iter().map(|kind| format!(".allow_unanswered({kind:?})")).collect();
 
-    format!("If a request may wait or be refused for good, as a long poll may, add `{}`", calls.concat())
+    format!(
+        "If a request may wait or be refused for good, as with a long poll or a used-up quota, add `{}`",
+        calls.concat()
+    )
 }
 
 /// Whether a reply with this error, or with none, shows that a node serves. A model's further errors are known only after a replay.
@@ -335,6 +356,6 @@ fn without_key(body: &RequestBody, workload: &dyn Workload) -> RequestBody {
 }
 
 /// Returns a request as an operation in the node's own types.
-pub(crate) fn op_of_request(body: &RequestBody) -> Op {
+fn op_of_request(body: &RequestBody) -> Op {
     op_of_call(body.to_string().parse().unwrap_or_default())
 }

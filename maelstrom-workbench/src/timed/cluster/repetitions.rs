@@ -18,7 +18,7 @@ use crate::{
         checker::{Options, allows_silence},
         detectors::{
             mistakes::Mistakes,
-            unserved::{Need, Probe, op_of_request},
+            unserved::{Need, Probe},
         },
         nemesis::Fault,
         network::Address,
@@ -33,8 +33,10 @@ use crate::{
 const FIRST_TRY: Duration = Duration::from_secs(1);
 /// The minimum length of the last try in a user's own protocol, whose leases and backoffs are not known.
 const MIN_LAST_TRY: Duration = Duration::from_secs(60);
-/// The maximum time that the last try adds for a wrong clock. The nemesis stays below it, but a schedule may set a clock years ahead.
-const MAX_CLOCK_ERROR: Duration = Duration::from_mins(10);
+/// How far the clocks jump after that try, so that leases, quotas and long polls expire. Simulating a whole day would take too long.
+const JUMP: Duration = Duration::from_hours(24);
+/// The length of the try after the jump.
+const TRY_AFTER_JUMP: Duration = Duration::from_secs(16);
 /// The number of operations that each later try draws from the load. Each of them goes to each node.
 const DRAWS_PER_TRY: usize = 48;
 
@@ -53,7 +55,10 @@ pub(super) struct Repetitions {
     tries: u32,
     /// The length of the current try.
     length: Duration,
+    /// Whether the tries so far are enough for a verdict.
     is_over: bool,
+    /// Whether a jump of time and a further try have yet to follow those.
+    may_jump: bool,
 }
 
 struct QueuedProbe {
@@ -66,8 +71,8 @@ struct QueuedProbe {
 
 impl Cluster<'_> {
     /// Continues a run that is done, if the cluster owes something. The backend then drives it until it is done again, and calls
-    /// [`end_repetitions`](Self::end_repetitions).
-    pub(crate) fn begin_repetitions(&mut self, checks: &Options) -> bool {
+    /// [`end_repetitions`](Self::end_repetitions). `can_jump` says whether the backend can move the clocks of its nodes.
+    pub(crate) fn begin_repetitions(&mut self, checks: &Options, can_jump: bool) -> bool {
         let (roster, workload) = (&self.nodes.roster, self.workload);
 
         // A derived load has rules of its own. A single request of a user's session may mean nothing outside its operation.
@@ -105,6 +110,7 @@ impl Cluster<'_> {
             tries: 0,
             length: Duration::ZERO,
             is_over: false,
+            may_jump: can_jump && !is_of_maelstrom(workload),
         }));
         true
     }
@@ -171,7 +177,7 @@ impl Cluster<'_> {
     }
 
     fn next_try(&mut self, repetitions: &mut Repetitions, actions: &mut Vec<BackendAction>) {
-        repetitions.is_over = repetitions.length >= self.length_of_last_try(repetitions);
+        repetitions.is_over |= repetitions.length >= self.length_of_last_try();
 
         if repetitions.tries == 0 {
             // A run without a recovery has left its faults as they were.
@@ -181,18 +187,21 @@ impl Cluster<'_> {
         } else if repetitions.tries == 1 || repetitions.is_over {
             // This replays the history through the model, which most runs have no need for.
             let network = &self.transport.network;
-            let sent = repetitions.sent.values();
             let probes: Vec<_> =
-                sent.map(|(client, probe)| (op_of_request(&probe.body), &**network.name(*client))).collect();
+                repetitions.sent.values().map(|(client, probe)| (probe, &**network.name(*client))).collect();
             self.unserved.consult_model(&repetitions.recording.run.history, &probes);
         }
-        if repetitions.is_over || self.unserved.owed().is_empty() {
+        if self.unserved.owed().is_empty() || repetitions.is_over && !mem::take(&mut repetitions.may_jump) {
             self.phases.current = Phase::Done;
             return;
         }
 
         repetitions.tries += 1;
         repetitions.length = FIRST_TRY.max(2 * repetitions.length);
+        if repetitions.is_over {
+            self.inject(&Fault::TimeJump(JUMP), actions);
+            repetitions.length = TRY_AFTER_JUMP;
+        }
         self.phases.current = Phase::Repeating { next: self.now() + repetitions.length };
 
         self.queue_owed_requests(repetitions);
@@ -276,24 +285,13 @@ impl Cluster<'_> {
     }
 
     /// Returns the length that a try needs to be the last one. All tries together then last at least three times the time for a reply.
-    fn length_of_last_try(&self, repetitions: &Repetitions) -> Duration {
+    fn length_of_last_try(&self) -> Duration {
         let timeouts = self.unserved.owed().iter().map(|owed| owed.request.timeout);
         let timeout = timeouts.fold(self.config.time_to_recover().max(RECOVERY_TIME), Duration::max);
         let for_reply = timeout.saturating_add(self.config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY));
 
         let length = for_reply.saturating_add(for_reply / 2);
-        if is_of_maelstrom(self.workload) {
-            return length;
-        }
-
-        // A lease that a fast clock has stamped lasts longer by that clock's error.
-        let faults = repetitions.recording.run.faults.lasting.iter();
-        let clock_errors = faults.flat_map(|(_, fault)| match fault {
-            Fault::SetClocks { ahead_ms } => &ahead_ms[..],
-            _ => &[],
-        });
-        let clock_error = clock_errors.map(|(_, ms)| Duration::from_millis(ms.unsigned_abs())).max();
-        length.max(MIN_LAST_TRY).saturating_add(clock_error.unwrap_or_default().min(MAX_CLOCK_ERROR))
+        if is_of_maelstrom(self.workload) { length } else { length.max(MIN_LAST_TRY) }
     }
 }
 

@@ -105,7 +105,7 @@ fn a_reply_that_maelstrom_would_not_have_waited_for_is_warned_of() {
 
         assert!(!run.set_up_failed, "{:?}", run.problems);
         [DiagnosticKind::LateInit, DiagnosticKind::LateSetUp]
-            .map(|kind| run.warning(kind).map_or_default(|it| it.text))
+            .map(|kind| run.warning(kind).map_or_default(|it| it.text.clone()))
     };
     let of_init = "n0 sent `init_ok` after 119.0 s. Maelstrom would have ended the test after 10 s";
     let of_topology = "n0 sent `topology_ok` after 6.0 s. Maelstrom would have ended the test after 5 s";

@@ -6,7 +6,7 @@ use maelstrom::{Context, Error, ErrorCode, Handle, Node, NodeId, Result};
 use maelstrom_workbench::{
     Bounds, Report, Run, Simulation,
     checker::{RequiredAvailability, Verdict},
-    nemesis::{Fault, Nemesis},
+    nemesis::Nemesis,
 };
 use test_support::time::{ms, secs};
 
@@ -157,9 +157,9 @@ fn the_failure_names_the_request_its_replies_and_the_exemption() {
     let run = server(true, writes_stop(BUSY)).run_seed(0);
 
     expect_test::expect![[r#"
-        the cluster has stopped serving: after the run, no node served `write` (error 11, temporarily-unavailable, at n0) in 7 more tries in 127 s without faults.
+        the cluster has stopped serving: after the run, no node served `write` (error 11, temporarily-unavailable, at n0: "no") in 8 more tries in 143 s without faults.
         Look for a deadlock, for a flag or a lock that an error leaves set, or for a lost message that is never sent again.
-        If the nodes need longer, raise `recovery_time`. If a request may wait or be refused for good, as a long poll may, add `.allow_unanswered("write")`"#]]
+        If the nodes need longer, raise `recovery_time`. If a request may wait or be refused for good, as with a long poll or a used-up quota, add `.allow_unanswered("write")`"#]]
     .assert_eq(objection(&run).unwrap());
 }
 
@@ -182,26 +182,18 @@ fn a_request_that_the_nodes_refuse_like_the_model_may_not_wait() {
 }
 
 #[test]
-fn a_slow_recovery_has_a_minute_or_its_recovery_time() {
+fn an_outage_may_last_for_a_day_as_that_of_a_quota_does() {
+    const HOUR: u64 = 3_600;
+
     for refusal in [SILENCE, BUSY] {
-        let down_until = |until| server(true, Outage { request: "write", refusal, until });
+        let down_until = |seconds| server(true, Outage { request: "write", refusal, until: secs(seconds) });
 
-        down_until(secs(70)).run().assert_valid();
-        assert_objects(&down_until(secs(300)).run(), STOPPED);
-        down_until(secs(300)).recovery_time(secs(150)).run().assert_valid();
+        for seconds in [70, 300, HOUR, 24 * HOUR] {
+            down_until(seconds).run().assert_valid();
+        }
+        assert_objects(&down_until(24 * HOUR + 300).run(), STOPPED);
+        down_until(24 * HOUR + 300).recovery_time(secs(150)).run().assert_valid();
     }
-}
-
-#[test]
-fn a_wrong_clock_adds_to_the_time_for_a_recovery() {
-    let test = server(true, Outage { request: "write", refusal: BUSY, until: secs(130) });
-    assert_objects(&test.run(), STOPPED);
-
-    let test = test.scenario(async |cluster| {
-        cluster.inject(Fault::SetClocks { ahead_ms: vec![(0, 120_000)] }).await;
-        Ok(())
-    });
-    test.run().assert_valid();
 }
 
 #[test]
@@ -326,8 +318,8 @@ fn a_request_of_the_model_that_never_got_a_reply_has_to_get_one_or_be_exempt() {
     assert_eq!(objection(&test.clone().allow_unanswered("write").run_seed(0)), None);
 
     let stuck = |test: Simulation<Member>| {
-        let text = test.every_order(Bounds::default().operations(1)).to_string();
-        text.contains(r#"`.allow_unanswered("write")`"#)
+        let output = test.every_order(Bounds::default().operations(1)).to_string();
+        output.contains(r#"`.allow_unanswered("write")`"#)
     };
     let test = || {
         let test = Simulation::<Member>::model::<Register>().nodes(3);
@@ -379,6 +371,53 @@ fn a_lock_that_nobody_releases_needs_a_model_or_an_exemption() {
     acquiring(Simulation::model::<Lock>()).run().assert_valid();
     acquiring(without_model().allow_unanswered("acquire")).run().assert_valid();
     assert_objects(&acquiring(without_model()).run(), STOPPED);
+}
+
+/// A set of names, in which each name can be created once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Names(BTreeSet<u64>);
+
+#[maelstrom::node]
+impl Names {
+    #[rpc]
+    fn create(&mut self, name: u64) -> Result<()> {
+        if self.0.insert(name) { Ok(()) } else { Err(Error::new(ErrorCode::KeyAlreadyExists, "it exists")) }
+    }
+}
+
+/// Answers nothing from a certain time on.
+#[derive(Debug)]
+struct Registry {
+    names: Names,
+    hangs_from: Duration,
+}
+
+#[maelstrom::node]
+impl Registry {
+    #[init]
+    fn new(hangs_from: Duration) -> Self {
+        Self { names: Names::default(), hangs_from }
+    }
+
+    #[rpc]
+    async fn create(node: &Handle<Self>, ctx: &Context<Self>, name: u64) -> Result<()> {
+        if ctx.now() >= node.with(|registry| registry.hangs_from) {
+            return refuse(SILENCE).await;
+        }
+        node.with(|registry| registry.names.create(name))
+    }
+}
+
+#[test]
+fn that_the_model_refuses_a_second_copy_does_not_excuse_a_hang() {
+    let registry = |hangs_from| {
+        let test = Simulation::<Registry>::model::<Names>().nodes(2).config(move |_| hangs_from);
+        let test = test.time_limit(secs(5)).client_timeout(ms(200));
+        test.load(|registry, random| registry.create(random.below(1 << 40)).into()).run()
+    };
+
+    registry(NEVER).assert_valid();
+    assert_objects(&registry(secs(2)), STOPPED);
 }
 
 /// Refuses each request that overlaps with one at another node, and each request in the last second of the load.

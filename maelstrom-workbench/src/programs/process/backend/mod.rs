@@ -173,7 +173,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             self.cluster.warn_of_unanswered_types();
         }
 
-        if self.cluster.begin_repetitions(checks) {
+        if self.cluster.begin_repetitions(checks, false) {
             let crashes = self.crashes.len();
             signal = self.run_cluster(stop)?;
 

@@ -100,10 +100,10 @@ fn searched<R: Rules>() -> Simulation<KvNode<R>> {
 }
 
 /// Searches a node with a bug. Checks that the run repeats by its seed, and that the paper's rules pass the same search.
-fn search<R: Rules>() -> Run {
+fn search<R: Rules>(verdict: Verdict) -> Run {
     let report = searched::<R>().find(1_420);
     let run = report.first_failure().expect("the search finds a failure");
-    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert_eq!(run.verdict(), verdict, "seed {}: {:#?}", run.seed, run.explanations());
 
     let seeds = run.seed..run.seed + 1;
     assert_eq!(searched::<R>().seeds(seeds.clone()).find(RUNS_PER_ROUND).runs()[0].history, run.history);
@@ -114,15 +114,22 @@ fn search<R: Rules>() -> Run {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_figure_8_is_found_by_a_search_from_what_clients_see() {
-    let run = search::<CountsReplicas>();
+    let run = search::<CountsReplicas>(Verdict::Invalid);
     assert!(run.explanations()[0].contains("its value could only be "), "{:#?}", run.explanations());
 }
 
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_follower_that_truncates_on_a_late_message_is_found_by_a_search() {
-    let run = search::<AlwaysTruncates>();
-    assert!(run.schedule.steps.iter().any(|step| step.message_fault().is_some()));
+    let run = search::<AlwaysTruncates>(Verdict::Unknown);
+    assert!(
+        run.explanations()[0].starts_with("the cluster has stopped serving"),
+        "{:#?}",
+        run.explanations()
+    );
+
+    // The paper's rules recover from the same operations and faults.
+    searched::<Paper>().schedule(run.schedule).run().assert_valid();
 }
 
 /// Enough for a busy machine.

@@ -165,9 +165,10 @@ fn a_check_keeps_the_results() {
     }
 }
 
-/// The model checker explains a failure with `c0`, where a check of its history says `process 0`.
+/// The model checker explains a failure with `c0`, where a check of its history says `process 0`. Earlier releases
+/// stored the changes of nodes as a `finding`.
 fn with_client_names(member: &Value) -> String {
-    member.to_string().replace("process ", "c")
+    member.to_string().replace("process ", "c").replace(r#"{"changes":"#, r#"{"finding":"#)
 }
 
 #[test]

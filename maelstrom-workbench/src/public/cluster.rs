@@ -9,4 +9,4 @@ pub use crate::{
 };
 
 /// A [`Diagnostic`](crate::Diagnostic) that makes a run invalid whatever its history says.
-pub type Problem = crate::Diagnostic;
+pub type Problem = crate::harness::record::Diagnostic;

@@ -79,11 +79,11 @@ pub(crate) struct Owed {
 /// What settles an [`Owed`] request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Need {
-    /// Any node serves any request of its type.
+    /// Any node serves any request of the same type.
     Service,
-    /// Its node replies to it.
+    /// The node that received the request replies to a repetition of it.
     Reply,
-    /// Its node replies to it, or any node serves it.
+    /// The node that received the request replies to a repetition of it, or any node serves such a repetition.
     ReplyOrService,
 }
 

@@ -86,6 +86,11 @@ pub(crate) fn parse_object(json: &str) -> Option<serde_json::Map<String, serde_j
     }
 }
 
+/// Returns the fields of a message's body.
+pub(crate) fn body_object(line: &str) -> Option<serde_json::Map<String, serde_json::Value>> {
+    parse_object(Envelope::<Text<'_>, RawJson<'_>>::parse(line)?.body.get())
+}
+
 /// Splits a line that begins with an id into the id's text and the members after it.
 #[inline]
 pub(crate) fn split_id(line: &str) -> Option<(&str, &str)> {

@@ -131,6 +131,7 @@ fn a_failing_assertion_begins_with_a_smaller_run() {
           the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 31 runs)
              0.001 s  a partition separated n3 from n4
              0.001 s  process 0 (at n3): broadcast 0 → ok after 1.3 ms
+             0.101 s  `gossip` from n3 to n4 was stopped by the partition: {"message":0}
              0.114 s  the partition healed
             10.114 s  process 0 (at n3): read → ok [0] after 2.4 ms
             10.114 s  process 1 (at n4): read → ok [] after 0.5 ms

@@ -1,6 +1,7 @@
 //! Why a test failed: explanations, shrinking, replays and schedules.
 
 mod causes;
+mod decisive_messages;
 mod explanation_times;
 pub(crate) mod explanations;
 mod flattened_replies;

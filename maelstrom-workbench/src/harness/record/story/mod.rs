@@ -5,7 +5,9 @@
 
 mod ending;
 mod entry;
-mod late_messages;
+mod hit_messages;
+mod hops;
+mod loop_turn;
 mod statuses;
 mod steps;
 mod trace;
@@ -15,13 +17,14 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
 pub use self::entry::StoryTarget;
+use self::{
+    ending::MAX_SHORT_RUN,
+    statuses::Statuses,
+    steps::{Detail, StepKind, Steps, ToldStep},
+};
 pub(crate) use self::{
     entry::Entry,
     trace::{RECOVERY_BEGINS, ToldTraceStep},
-};
-use self::{
-    statuses::Statuses,
-    steps::{Detail, StepKind, Steps, ToldStep},
 };
 use super::{
     DiagnosticKind, Reason, Run,
@@ -128,6 +131,14 @@ impl Run {
         Some(Entry::new(invocation.time, text, StoryTarget::Operation(index)))
     }
 
+    /// Returns the entries of all faults of a run that is still going on. A late message is told where it was sent.
+    pub(crate) fn fault_entries(&self) -> Vec<Entry> {
+        let faults = self.faults.told(&self.history, &self.schedule.nodes, u64::MAX);
+        let steps = self.steps_of_faults(faults, &Statuses::of(self));
+
+        steps.into_iter().map(|step| Entry::new(step.time, step.text, step.target)).collect()
+    }
+
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
     #[doc(hidden)]
     pub fn has_story(&self) -> bool {
@@ -169,7 +180,13 @@ impl Run {
 
         told.extend(faults);
         told.compact_sort_by_key(|step| (step.time, step.position));
-        Steps { told, further_operations, further_faults }
+        let mut steps = Steps { told, hit_messages: Vec::new(), further_operations, further_faults };
+
+        // A long run ends with its last messages instead.
+        if telling == Telling::Shrunk && steps.length() <= MAX_SHORT_RUN {
+            steps.hit_messages = self.hits_of_lasting_faults();
+        }
+        steps
     }
 
     /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
@@ -303,6 +320,12 @@ impl Run {
         faults.compact_sort_by_key(|fault| !matches!(fault.subject, FaultSubject::Message(_)));
 
         let further = faults.len().saturating_sub(max);
+        (self.steps_of_faults(faults.split_off(further), statuses), further)
+    }
+
+    fn steps_of_faults(&self, mut faults: Vec<ToldFault<'_>>, statuses: &Statuses<'_>) -> Vec<ToldStep> {
+        self.add_bodies(&mut faults);
+
         let step = |ToldFault { time, position, text, subject, hit }| ToldStep {
             time,
             position,
@@ -314,7 +337,7 @@ impl Run {
             text: statuses.at(time, &hit).map(|status| format!("{text} {status}")).unwrap_or(text),
             target: self.target_of_fault(subject),
         };
-        (faults.into_iter().skip(further).map(step).collect(), further)
+        faults.into_iter().map(step).collect()
     }
 
     fn target_of_fault(&self, subject: FaultSubject<'_>) -> StoryTarget {

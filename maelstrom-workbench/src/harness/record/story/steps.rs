@@ -41,6 +41,8 @@ pub(super) enum StepKind {
 /// The steps that are told, in the order of time, and the numbers of the others.
 pub(super) struct Steps {
     pub(super) told: Vec<ToldStep>,
+    /// The messages that lasting faults have hit. They are listed only if there is room for every detail.
+    pub(super) hit_messages: Vec<Entry>,
     pub(super) further_operations: usize,
     pub(super) further_faults: usize,
 }
@@ -147,6 +149,9 @@ impl Steps {
         }
 
         entries.extend(narrator.tell(u64::MAX, false));
+        if !is_joined {
+            entries.extend_from_slice(&self.hit_messages);
+        }
 
         // A change within one event was told after it.
         entries.compact_sort_by_key(|entry| entry.time);

@@ -36,6 +36,8 @@ const MIN_FOLDED_STEPS: usize = 6;
 /// Steps that repeat, by their positions in the log.
 struct Loop {
     first_turn: Vec<usize>,
+    /// The first turn, and the deliveries of its messages to their other receivers. The reader then sees who does not answer.
+    listed: Vec<usize>,
     /// The steps of the later turns.
     folded: Vec<usize>,
 }
@@ -66,7 +68,7 @@ impl RecoveryLog {
         let mut listed = BTreeSet::<usize>::new();
         listed.extend(ranked.iter().take(MAX_LISTED_STEPS));
         listed.extend(without_timer.take(MAX_STEPS_WITHOUT_TIMER));
-        listed.extend(loops.iter().flat_map(|found| &found.first_turn));
+        listed.extend(loops.iter().flat_map(|found| &found.listed));
 
         let mut lines = Vec::new();
         let omitted = ranked.iter().filter(|step| !listed.contains(step)).count();
@@ -80,7 +82,7 @@ impl RecoveryLog {
         for step in &listed {
             lines.extend(self.steps[*step].describe(messages).map(|line| (*step, line)));
 
-            let ended = loops.iter().find(|found| found.first_turn.last() == Some(step));
+            let ended = loops.iter().find(|found| found.listed.last() == Some(step));
             lines.extend(ended.map(|found| (*step, self.describe_loop(found, messages))));
         }
         lines
@@ -127,16 +129,32 @@ impl RecoveryLog {
 
         let follows_timer = self.steps[*folded.last()?].follows_timer;
         let min_folded = if follows_timer { MIN_FOLDED_STEPS } else { MAX_STEPS_WITHOUT_TIMER };
-        (folded.len() >= min_folded)
-            .then(|| Loop { first_turn: first_turn.to_vec(), folded: folded.to_vec() })
+        (folded.len() >= min_folded).then(|| Loop {
+            first_turn: first_turn.to_vec(),
+            listed: self.with_other_receivers(first_turn, messages),
+            folded: folded.to_vec(),
+        })
     }
 
-    fn describe_loop(&self, Loop { first_turn, folded }: &Loop, messages: &Messages) -> String {
+    /// Adds to these steps the deliveries of all messages that were sent in the same step and with the same type as one of theirs.
+    fn with_other_receivers(&self, steps: &[usize], messages: &Messages) -> Vec<usize> {
+        let sending = |step: usize| {
+            let LoggedStep { cause, made, .. } = &self.steps[step];
+            Some(((*cause)?, &made.action.label(messages)?.kind))
+        };
+        let sendings: BTreeSet<_> = steps.iter().filter_map(|step| sending(*step)).collect();
+
+        let is_listed =
+            |step: &usize| steps.contains(step) || sending(*step).is_some_and(|it| sendings.contains(&it));
+        (0..self.steps.len()).filter(is_listed).collect()
+    }
+
+    fn describe_loop(&self, Loop { first_turn, listed, folded }: &Loop, messages: &Messages) -> String {
         let values = |step: &usize| self.steps[*step].values(messages);
         let is_exact = folded.iter().map(values).eq(first_turn.iter().map(values).cycle().take(folded.len()));
         let difference = if is_exact { "" } else { " with other values" };
 
-        let subject = match first_turn.len() {
+        let subject = match listed.len() {
             1 => "the last step is".to_owned(),
             length => format!("the last {length} steps are"),
         };

@@ -5,9 +5,14 @@ use std::{fmt::Write, fs};
 use maelstrom_check::__private::format;
 pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
-    __private::{DiagnosticKind, Telling, results},
+    __private::{
+        DiagnosticKind, Telling,
+        html::{OutcomeCounts, describe_stable_latencies},
+        results,
+    },
     OperationErrors, Run, Value,
     checker::Verdict,
+    history::History,
     run_report::RunInfo,
 };
 
@@ -124,8 +129,7 @@ fn add_measurements(lines: &mut Lines, plan: &Plan, run: &Run) {
     }
 
     let results = results::results(run, None, &RunInfo::default());
-    let operations = run.history.outline().invocations().count();
-    lines.row("availability", &availability(&results, operations));
+    lines.row("availability", &availability(&run.history));
     lines.row("messages", &messages(&results));
     lines.rows("traffic", run.bytes().filter(|bytes| bytes.total() > 0).as_slice());
     if let Some(latencies) = stable_latencies(&results) {
@@ -197,22 +201,18 @@ fn verdict(outcome: &Outcome) -> String {
 }
 
 /// `98 % of 50 operations: ok 49, failed 0, indeterminate 1`.
-pub(super) fn availability(results: &Value, operations: usize) -> String {
+pub(super) fn availability(history: &History) -> String {
+    let counts @ OutcomeCounts { ok, failed, indeterminate, open } = OutcomeCounts::of(history);
+    let operations = counts.total();
     if operations == 0 {
         return "no operations".to_owned();
     }
 
-    let stats = |name: &str| {
-        let count = at(results, &["stats", name]).and_then(Value::as_i64);
-        count.and_then(|count| usize::try_from(count).ok()).unwrap_or_default()
-    };
-    let [ok, failed, indeterminate] = ["ok-count", "fail-count", "info-count"].map(stats);
     let outcomes = format!("ok {ok}, failed {failed}, indeterminate {indeterminate}");
 
     // The fraction of a run that ended early is that of the completed operations.
-    let unfinished = operations.saturating_sub(ok + failed + indeterminate);
-    if unfinished > 0 {
-        return format!("{}: {outcomes}, unfinished {unfinished}", count(operations, "operation"));
+    if open > 0 {
+        return format!("{}: {outcomes}, unfinished {open}", count(operations, "operation"));
     }
 
     format!("{} of {}: {outcomes}", format::percent(ok, operations), count(operations, "operation"))
@@ -228,10 +228,7 @@ pub(super) fn messages(results: &Value) -> String {
 }
 
 pub(super) fn stable_latencies(results: &Value) -> Option<String> {
-    let latencies = at(results, &["workload", "stable-latencies"])?;
-    let quantile = |name: &str| latencies.get(name).map_or_else(|| "?".to_owned(), Value::to_string);
-    let (median, p95, p99, max) = (quantile("0.5"), quantile("0.95"), quantile("0.99"), quantile("1"));
-    Some(format!("median {median} ms, 95 % {p95} ms, 99 % {p99} ms, max {max} ms"))
+    describe_stable_latencies(|name| at(results, &["workload", name]))
 }
 
 pub(super) fn at<'v>(value: &'v Value, names: &[&str]) -> Option<&'v Value> {

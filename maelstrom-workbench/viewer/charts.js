@@ -7,10 +7,12 @@ import { LEFT, Plot, TOP } from "./plot.js";
 import { describeAt, endOf, lowerBound, report } from "./report.js";
 import { time } from "./time.js";
 
-/** @import { Operation, Outcome } from "./types.js" */
+/** @import { Operation, Outcome, Propagation } from "./types.js" */
 
 /** The marks of outcomes, which differ in shape as well. */
 const MARKS = { ok: "●", info: "◆", fail: "✕" };
+/** The quantiles of the time that values took to reach nodes. */
+const QUANTILES = [0, 0.5, 0.95, 0.99, 1];
 /** The shortest latency on the axis, in µs. */
 const MIN_LATENCY = 100;
 
@@ -134,11 +136,12 @@ export function newThroughput() {
 
 /** Draws for each value when it reached each node. Returns `null` if no values were tracked. */
 export function newPropagation() {
-  const { propagation, nodes } = report;
+  const { propagation } = report;
   if (!propagation?.values.length) return null;
+  const { members } = propagation;
   const rows = propagation.values.map((value) => ({
     value,
-    reached: value.reached.filter(([place]) => place < nodes.length),
+    reached: value.reached.filter(([place]) => members.includes(place)),
   }));
   const longest = rows.reduce(
     (most, { value, reached }) => reached.reduce((most, [, at]) => Math.max(most, at - value.added), most),
@@ -151,7 +154,7 @@ export function newPropagation() {
   by("propagation-key").append(
     "A column for each value: a dot when it reached a node, and ✕ if it never reached some. Lines begin when it was added.",
   );
-  by("propagation-figures").append(figures());
+  by("propagation-figures").append(...figures(propagation));
   return new Plot("propagation", {
     draw: (plot) => {
       const c = plot.context;
@@ -159,7 +162,7 @@ export function newPropagation() {
       c.textAlign = "center";
       for (const { value, reached } of shown) {
         const x = plot.x(value.added);
-        const isComplete = reached.length === nodes.length;
+        const isComplete = reached.length === members.length;
         const heights = reached.map(([, at]) => level(plot, at - value.added, longest));
         c.strokeStyle = c.fillStyle = isComplete ? plot.colours.accent : plot.colours.lost;
         c.globalAlpha = 0.3;
@@ -178,29 +181,30 @@ export function newPropagation() {
       const row = nearest(visible(), ({ value }) => Math.abs(plot.x(value.added) - x), 8);
       if (!row) return null;
       const { value, added } = row.value;
-      const tip = `${value}: added at ${clock(added)}, reached ${row.reached.length} of ${plural(nodes.length, "node")}`;
+      const tip = `${value}: added at ${clock(added)}, reached ${row.reached.length} of ${plural(members.length, "node")}`;
       return { item: { kind: "value", id: value }, tip };
     },
   });
 }
 
-/** Returns a table of the time until values had reached nodes, by quantile. */
-function figures() {
-  const { propagation, stable_latencies: stable } = report;
-  const columns = [
-    { name: "half of the nodes", took: new Map(propagation?.half) },
-    { name: "all nodes", took: new Map(propagation?.all) },
-    {
-      name: "every later read",
-      took: new Map(Object.entries(stable ?? {}).map(([quantile, ms]) => [Number(quantile), ms * 1e3])),
-    },
-  ].filter(({ took }) => took.size);
-  const quantiles = [...new Set(columns.flatMap(({ took }) => [...took.keys()]))].sort((a, b) => a - b);
-  return table(
-    ["time until it reached", ...columns.map(({ name }) => name)],
-    quantiles.map((quantile) => [
-      `${quantile * 100} % of the values`,
-      ...columns.map(({ took }) => duration(took.get(quantile) ?? 0)),
-    ]),
-  );
+/**
+ * Returns how many values reached all nodes, and a table of the times that values took, by quantile.
+ * @param {Propagation} propagation
+ */
+function figures({ half, all }) {
+  const { propagation: reached, stable_latencies: stable } = report.totals;
+  const timeOf = (/** @type {[number, number][]} */ times, /** @type {number} */ quantile) => {
+    const took = new Map(times).get(quantile);
+    return took === undefined ? make("span", { className: "lost" }, "not reached") : duration(took);
+  };
+  const rows = QUANTILES.map((quantile) => [
+    quantile ? `${quantile * 100} % of the values` : "the fastest value",
+    ...[half, all].map((times) => timeOf(times, quantile)),
+  ]);
+
+  return [
+    make("p", {}, reached ?? ""),
+    table(["time until it reached", "half of the nodes", "all nodes"], rows),
+    ...(stable ? [make("p", {}, `Time until a value was in every later read: ${stable}`)] : []),
+  ];
 }

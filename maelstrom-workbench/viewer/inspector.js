@@ -20,7 +20,7 @@ const LOG_TIME = 50_000;
 
 export function inspect() {
   const { item } = selection;
-  const close = link("✕ back to the overview", null);
+  const close = link(`✕ back to the ${selection.searched.trim() ? "results" : "overview"}`, null);
   by("inspector").replaceChildren(...(item ? [close, ...detailsOf(item)] : overview()));
 }
 
@@ -45,7 +45,9 @@ const firstLine = (text) => text.split("\n", 1)[0];
 /** @param {Step} step */
 function stepItem(step) {
   const text = isHeadline(firstLine(step.text)) ? "the failure" : withoutEscapes(firstLine(step.text));
-  const when = make("span", { className: "when" }, ` at ${clock(step.time)}`);
+  // A step has the time at which it began. The operation that shows the failure also has that of its result.
+  const begun = step.target.kind === "operation" ? operationAt(step.target.id)?.invoked : undefined;
+  const when = make("span", { className: "when" }, ` ${interval(begun ?? step.time, step.time)}`);
   return make("li", {}, link(text, selectionOf(step)), when);
 }
 
@@ -113,31 +115,9 @@ function turningPoint() {
   return [heading("Turning point"), make("p", {}, ...prose(whole + report.turning_point)), canvas];
 }
 
-/**
- * Counts the operations with an outcome. The page may have only some of them, but its charts count all.
- * @param {string} outcome
- */
-function countOf(outcome) {
-  const rates = report.charts.rate.filter((line) => line.outcome === outcome).flatMap((line) => line.per_s);
-  return Math.round((rates.reduce((sum, rate) => sum + rate, 0) * report.charts.bucket) / 1e6);
-}
-
 function summary() {
-  const [successful, failed, unknown] = ["ok", "fail", "info"].map(countOf);
-  const open = report.operation_count - successful - failed - unknown;
-  const rest = Object.entries({ failed, unknown, "still open": open }).filter(([, count]) => count > 0);
-  const others = rest.map(([outcome, count]) => `, ${count.toLocaleString("en")} ${outcome}`).join("");
-
-  const { messages_per_operation: perOperation, messages: all, propagation } = report;
-  const reached = propagation?.all.find(([quantile]) => quantile === 0.5);
-  const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
-  const bytes = report.bytes?.["per-op"];
-  return [
-    `${plural(successful, "operation")} of ${report.operation_count.toLocaleString("en")} successful${others}`,
-    ...(report.file ? [] : [plural(all.total, "message") + rate]),
-    ...(bytes ? [`${bytes.toFixed(0)} bytes between nodes for each operation`] : []),
-    ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),
-  ];
+  const { operations, messages: ofMessages, bytes, propagation } = report.totals;
+  return [operations, report.file ? null : ofMessages, bytes, propagation].filter((total) => total !== null);
 }
 
 /** @param {number} k */

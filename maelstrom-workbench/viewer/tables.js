@@ -36,13 +36,16 @@ function operationRows() {
     clientOf(operation),
     nodeOf(operation),
     operation.value === "null" ? "" : cut(operation.value, 100),
-    operation.outcome,
+    operation.completed == null ? "still open" : operation.outcome,
     cut(operation.result ?? plain(operation.error ?? ""), 100),
   ]);
 }
 
+/** Returns the visible time. A view from the beginning of the axis also has the set-up, which comes before that beginning. */
+const listedTime = () => ({ start: time.start <= time.first ? -Infinity : time.start, end: time.end });
+
 function messageRows() {
-  return listing("message", ["sent", "message", "outcome"], messages.within(time), (k) => [
+  return listing("message", ["sent", "message", "outcome"], messages.within(listedTime()), (k) => [
     clock(messages.all.sent[k]),
     linkTo(k),
     messages.outcome(k),
@@ -51,14 +54,12 @@ function messageRows() {
 
 /** Counts messages by type and outcome, and by sender and receiver. */
 function messageCounts() {
-  const { pairs, total } = report.messages;
+  const { pairs } = report.messages;
   const names = [...new Set(pairs.flatMap((pair) => pair.slice(0, 2).map(String)))].sort((a, b) =>
     a.localeCompare(b, "en", { numeric: true }),
   );
   const counts = new Map(pairs.map(([src, dest, count]) => [`${src} ${dest}`, count]));
-  const perOperation = report.messages_per_operation;
-  const rate = perOperation ? `, ${perOperation.toFixed(2)} between nodes for each operation` : "";
-  const shown = [make("p", {}, plural(total, "message") + rate), typeCounts(), ...byteCounts()];
+  const shown = [make("p", {}, report.totals.messages), typeCounts(), ...byteCounts()];
   if (names.length > 40) return shown;
   const byPair = names.map((src) => [src, ...names.map((dest) => counts.get(`${src} ${dest}`) ?? "")]);
   return [...shown, table(["from ↓ to →", ...names], byPair)];
@@ -66,18 +67,7 @@ function messageCounts() {
 
 /** Counts by type, so that what was sent and its copies are as many as the outcomes. */
 function typeCounts() {
-  const { types, total } = report.messages;
-  const waiting = Map.groupBy(
-    messages.where((k) => messages.isInFlight(k)),
-    (k) => messages.word("kind", k),
-  );
-
-  const rows = types.map(({ kind, sent, by_timers, ends }) => {
-    const ended = ends.reduce((sum, count) => sum + count);
-    // A long run's report lacks some messages.
-    const inFlight = Math.max(waiting.get(kind)?.length ?? 0, messages.count < total ? sent - ended : 0);
-    return [kind, sent, by_timers, ...ends, inFlight, Math.max(ended + inFlight - sent, 0)];
-  });
+  const rows = report.messages.types.map((it) => [it.kind, it.sent, it.by_timers, ...it.ends, it.in_flight, it.copies]);
   const heads = [
     "type",
     "sent",
@@ -96,7 +86,6 @@ function typeCounts() {
 function byteCounts() {
   if (!report.bytes?.total) return [];
   const { total, types, "per-op": perOperation } = report.bytes;
-  const rate = perOperation == null ? "" : `, ${perOperation.toFixed(0)} for each operation`;
   const rows = types.map(({ type, messages, bytes }) => [
     type,
     messages,
@@ -104,7 +93,7 @@ function byteCounts() {
     perOperation == null ? "" : Math.round((perOperation * bytes) / total),
   ]);
   return [
-    make("p", {}, `${plural(total, "byte")} between nodes${rate}`),
+    make("p", {}, report.totals.bytes ?? ""),
     table(["type", "sent between nodes", "bytes", "bytes for each operation"], rows),
   ];
 }
@@ -112,7 +101,8 @@ function byteCounts() {
 function logRows() {
   if (!report.logs.length) return [];
 
-  const logs = report.logs.filter((log) => log.time >= time.start && log.time <= time.end);
+  const { start, end } = listedTime();
+  const logs = report.logs.filter((log) => log.time >= start && log.time <= end);
   const open = (/** @type {typeof logs[number]} */ log) =>
     link(clock(log.time), { kind: "node", id: log.node, time: log.time });
   return listing("log line", ["time", "node", "text"], logs, (log) => [open(log), log.node, log.text]);

@@ -45,8 +45,8 @@ export interface Report {
   evidence: number[];
   cycle: Cycle | null;
   linearization_failure: { suspects: { index: number; failed: boolean }[] } | null;
-  stable_latencies: Record<string, number> | null;
-  messages_per_operation: number | null;
+  totals: Record<"operations" | "messages", string> &
+    Record<"bytes" | "propagation" | "stable_latencies", string | null>;
   faults: Fault[];
   charts: {
     bucket: Time;
@@ -58,7 +58,6 @@ export interface Report {
   propagation: Propagation | null;
   turning_point: string;
   headline: string;
-  operation_count: number;
   story: Step[];
   logs: { time: Time; node: string; text: string }[];
   log_files: LogFile[];
@@ -160,6 +159,8 @@ export interface Interval {
 }
 
 export interface Menu {
+  /** The links along the failing run of the test. */
+  follow: Anchor[];
   next: MenuEntry[];
   path: Anchor[];
   others: Anchor[];
@@ -212,7 +213,7 @@ export interface Operation {
 
 export interface MessageColumns {
   total: number;
-  types: { kind: string; sent: number; by_timers: number; ends: number[] }[];
+  types: { kind: string; sent: number; by_timers: number; ends: number[]; copies: number; in_flight: number }[];
   pairs: [string, string, number][];
   words: string[];
   id: number[];
@@ -235,6 +236,7 @@ export interface MessageColumns {
 export interface Propagation {
   participants: string[];
   values: { value: number; operation: number; added: Time; reached: [number, Time, number][]; carried: number[] }[];
+  members: number[];
   half: [number, Time][];
   all: [number, Time][];
   trace: { value: number; stopped: [number, number][] } | null;

@@ -5,6 +5,7 @@ use maelstrom_check::{
     HistoryFile,
 };
 use maelstrom_workbench::{
+    __private::html::OutcomeCounts,
     Difference, OperationErrors,
     history::{History, Kind, Process},
 };
@@ -46,10 +47,9 @@ fn one_to_a_line(texts: &[impl ToString]) -> String {
 
 /// Has no latencies, since the clock of a file may have any unit.
 fn figures(history: &History) -> String {
-    let outcomes = || history.outline().invocations().map(|(_, completion)| completion.map(|it| it.kind));
-    let with = |kind| outcomes().filter(|outcome| outcome.unwrap_or(Kind::Info) == kind).count();
-    let [ok, failed, indeterminate] = [Kind::Ok, Kind::Fail, Kind::Info].map(with);
-    let all = count(outcomes().count(), "operation");
+    let counts @ OutcomeCounts { ok, failed, indeterminate, open } = OutcomeCounts::of(history);
+    let indeterminate = indeterminate + open;
+    let all = count(counts.total(), "operation");
 
     let mut lines = Lines::default();
     lines.row("history", &format!("{all}: ok {ok}, failed {failed}, indeterminate {indeterminate}"));

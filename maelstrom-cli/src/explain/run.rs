@@ -52,7 +52,7 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
     }
     lines.rows("errors", &OperationErrors::of(history));
     if at(results, &["stats"]).is_some() {
-        lines.row("availability", &summary::availability(results, history.outline().invocations().count()));
+        lines.row("availability", &summary::availability(history));
         lines.rows("operations", &operations(history));
         lines.row("messages", &summary::messages(results));
         if let Some(bytes) = stored.run.bytes().filter(|bytes| bytes.total() > 0) {

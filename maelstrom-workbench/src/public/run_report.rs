@@ -39,7 +39,8 @@
 //! - **Causes:** a message belongs to the operation whose request led to it. Messages from timers belong to no
 //!   operation. For processes in real time, only `in_reply_to` links messages.
 //! - **Propagation** is inferred. A node has a value once it receives the value in a field that only ever holds added
-//!   values which the sender knows. Otherwise the value counts from the first read that shows it.
+//!   values which the sender knows. Otherwise the value counts from the first read that shows it. The quantiles are of all
+//!   added values, and "all nodes" are the members at the end of the run.
 //! - **Anomalies** show one of the longest legal orders of a history that is not linearizable, or a cycle of
 //!   transactions with the reason for each edge.
 

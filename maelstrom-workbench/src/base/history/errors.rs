@@ -15,6 +15,8 @@ use crate::{
 pub(crate) const NO_REPLY: &str = "net-timeout";
 /// The name in histories of the error of an operation with a malformed reply.
 pub(crate) const MALFORMED_REPLY: &str = "malformed-reply";
+/// The name under which operations without a completion are counted beside the errors.
+const STILL_OPEN: &str = "still-open";
 
 /// The number of different errors that are listed for a function.
 const MAX_LISTED: usize = 3;
@@ -31,9 +33,10 @@ pub(crate) fn is_transient(name: &str) -> bool {
 pub struct OperationErrors {
     /// The type, such as `broadcast`.
     pub f: String,
-    /// The number of requests that have ended, with and without errors.
+    /// The number of requests, with and without errors.
     pub operations: usize,
-    /// The errors, the most frequent one first.
+    /// The errors, the most frequent one first. The requests that were still open when the history ended come last, under the name
+    /// `still-open`.
     pub errors: Vec<ErrorCount>,
 }
 
@@ -59,7 +62,7 @@ pub struct OperationError {
 }
 
 impl OperationErrors {
-    /// Counts the errors of a history, by type of request.
+    /// Counts the errors of a history, for each type of request that has had one.
     ///
     /// ```
     /// use maelstrom_workbench::{OperationErrors, history::History};
@@ -95,12 +98,21 @@ impl OperationErrors {
                 known.error = alike;
             }
         }
+
+        let mut open: BTreeMap<&str, usize> = BTreeMap::new();
+        for (invocation, _) in history.outline().invocations().filter(|(_, end)| end.is_none()) {
+            *open.entry(&invocation.f).or_default() += 1;
+        }
+
         let with_errors = functions.into_iter().filter(|(_, (_, errors))| !errors.is_empty());
         with_errors
-            .map(|(f, (operations, errors))| Self {
-                f: f.to_owned(),
-                operations,
-                errors: one_for_each_code(errors.into_values().collect()),
+            .map(|(f, (ended, errors))| {
+                let count = open.get(f).copied().unwrap_or_default();
+                let error = OperationError { name: STILL_OPEN.to_owned(), code: None, text: String::new() };
+
+                let mut errors = one_for_each_code(errors.into_values().collect());
+                errors.extend((count > 0).then_some(ErrorCount { count, error }));
+                Self { f: f.to_owned(), operations: ended + count, errors }
             })
             .collect()
     }
@@ -156,6 +168,7 @@ impl fmt::Display for OperationError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&*self.name, self.code) {
             (NO_REPLY, _) => f.write_str("no reply in time")?,
+            (STILL_OPEN, None) => f.write_str("still open at the end")?,
             (MALFORMED_REPLY, _) => f.write_str("malformed reply")?,
             (name, Some(code)) if code_of(name).is_none() => write!(f, "error {code}")?,
             (name, Some(code)) => write!(f, "error {code} ({name})")?,
@@ -266,6 +279,25 @@ mod tests {
         ]);
         expect!["8 of 8 `send` did not succeed: 5 × error 22 (precondition-failed): for example, [1 2] is not [1]; 1 × error 1001: frozen; 1 × error 1002: frozen; 1 × other errors"]
             .assert_eq(&written);
+    }
+
+    #[test]
+    fn open_operations_count_beside_errors() {
+        let mut history = History::new();
+        let entries = [
+            (0, Kind::Invoke, "cas"),
+            (0, Kind::Fail, "cas"),
+            (0, Kind::Invoke, "cas"),
+            (1, Kind::Invoke, "read"),
+        ];
+        for (process, kind, f) in entries {
+            history
+                .push(Operation::new(history.len(), 0, Process::Client(process), kind, f, Value::Null))
+                .unwrap();
+        }
+
+        let errors: Vec<String> = OperationErrors::of(&history).iter().map(ToString::to_string).collect();
+        assert_eq!(errors, ["2 of 2 `cas` did not succeed: 1 × no reason given; 1 × still open at the end"]);
     }
 
     #[test]

@@ -1,16 +1,14 @@
 //! The steps of a recovery in a recorded run.
 //!
 //! The recovery begins a millisecond after the last step of the trace. Each of its steps comes at its time in the recovery, or
-//! a millisecond after the step before it if that is later. The history has the operations of all steps. The journal and the
+//! a millisecond after the step before it if that is later. The history and the journal have all steps. The
 //! states lack the middle of a long recovery.
 
-use std::{collections::BTreeSet, ops::Range, rc::Rc, time::Duration};
-
-use maelstrom_check::__private::CompactCollect;
+use std::{ops::Range, rc::Rc, time::Duration};
 
 use super::{Context, STEP_TIME, TraceRecording};
 use crate::{
-    base::journal::{Cause, EventKind},
+    base::journal::Cause,
     harness::checker::format::count,
     model_check::{
         ids::{Address, MessageId},
@@ -21,7 +19,7 @@ use crate::{
     },
 };
 
-/// The number of steps that a report shows of the beginning of a recovery, and again of its end.
+/// The number of steps whose states a report shows of the beginning of a recovery, and again of its end.
 const SHOWN_STEPS: usize = 1_000;
 
 /// What a report says about a step of a recovery.
@@ -37,7 +35,7 @@ pub(crate) struct RecoveryStep {
 }
 
 impl RecoveryStep {
-    /// Returns the positions of the steps that a report leaves out of a recovery of this length.
+    /// Returns the positions of the steps whose states a report leaves out of a recovery of this length.
     pub(crate) fn omitted(length: usize) -> Range<usize> {
         SHOWN_STEPS..length.saturating_sub(SHOWN_STEPS)
     }
@@ -58,24 +56,18 @@ impl TraceRecording {
         let context = Context { setup, messages };
         let start = self.begin_recovery();
         let omitted = RecoveryStep::omitted(steps.len());
-        let mut earlier_events = 0;
         let mut times = Vec::new();
 
-        for (position, step) in steps.iter().enumerate() {
-            if position == omitted.start {
-                earlier_events = self.run.journal.len();
-            }
-
+        for step in steps {
             self.add_recovery_step(context, step, start);
             times.push(self.run.duration);
+        }
 
-            if omitted.contains(&position) && position + 1 == omitted.end {
-                self.forget_messages_since(earlier_events);
-
-                let steps = count(omitted.len(), "step");
-                let remark = format!("the report leaves out {steps} in the middle of the recovery");
-                self.run.remark([remark]);
-            }
+        if !omitted.is_empty() {
+            let steps = count(omitted.len(), "step");
+            self.run.remark([format!(
+                "the report leaves out the states after {steps} in the middle of the recovery"
+            )]);
         }
         times
     }
@@ -115,19 +107,5 @@ impl TraceRecording {
 
         let last = Duration::from_nanos(entries.last().map_or(0, |entry| entry.time));
         self.run.history_start + last + context.setup.test.config.time_to_recover()
-    }
-
-    /// Removes the messages whose whole flight follows these first events of the journal. Half a flight would look like a loss.
-    fn forget_messages_since(&mut self, earlier_events: usize) {
-        let mut later = self.run.journal.split_off(earlier_events);
-
-        let sent = later.iter().filter(|event| event.kind == EventKind::Send);
-        let mut forgotten: BTreeSet<u64> = sent.map(|event| event.id).compact_collect();
-        for message in &self.in_flight {
-            forgotten.remove(&message.journal_id);
-        }
-
-        later.retain(|event| !forgotten.contains(&event.id));
-        self.run.journal.append(&mut later);
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Charts, LogEntry, Messages, MissingValues, Operation, Propagation, States, StoryStep, StoryTarget,
-    charts,
+    Totals, charts,
     evidence::{Focus, missing_values},
     headline::headline,
     history_time,
@@ -101,6 +101,9 @@ pub struct ReportData {
     pub messages_per_operation: Option<f64>,
     /// Stable latencies in ms by quantile, where the workload has them.
     pub stable_latencies: Option<Value>,
+    /// The totals of the whole run, in words.
+    #[serde(default)]
+    pub totals: Totals,
     /// The faults.
     pub faults: Vec<FaultWindow>,
     /// Latency and throughput of all operations.
@@ -226,6 +229,24 @@ impl ReportData {
 }
 
 impl ReportData {
+    /// The data of a run that has its journal, with only the last `count` messages and those of its story. Its figures count all.
+    pub(crate) fn of_last_messages(run: &Run, info: RunInfo, count: usize) -> Self {
+        let focus = Focus::of(run);
+        let mut collector = Collector::new(run, &Focus { time: Some(u64::MAX), ..focus.clone() });
+        for event in &run.journal {
+            collector.take(event);
+        }
+        let mut data = Self::collected(run, info, focus, collector);
+
+        let first = data.messages.len().saturating_sub(count);
+        let is_step =
+            |at: usize| data.story.iter().any(|it| it.target == StoryTarget::Message(data.messages.id[at]));
+        let kept: Vec<usize> = (0..data.messages.len()).filter(|at| *at >= first || is_step(*at)).collect();
+
+        data.messages.keep(&kept);
+        data
+    }
+
     fn collected(run: &Run, info: RunInfo, focus: Focus, collector: Collector) -> Self {
         let (messages, propagation) = collector.finish(run);
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result.result());
@@ -254,6 +275,7 @@ impl ReportData {
             linearization_failure: focus.evidence.linearization_failure,
             messages_per_operation: run.messages_per_operation(),
             stable_latencies: results.find_map(|result| result.get("stable-latencies")).cloned(),
+            totals: Totals::of(run, &messages, propagation.as_ref()),
             faults: faults(run),
             charts: charts::charts(run),
             messages,

@@ -13,7 +13,7 @@ impl ReportData {
     /// - `charts`: latency and throughput over time.
     /// - `spread`, where clients add integers: the times in ms, by quantile, until `half` of the nodes and until `all` nodes
     ///   had a value; the number of `values`, and of those that never reached half of the nodes (`below-half`) or some node
-    ///   (`incomplete`).
+    ///   (`incomplete`). The quantiles are of all values, so one is missing if too few values got that far.
     pub fn figures(&self) -> Value {
         let propagation = self.propagation.as_ref().map(|it| ("spread", propagation_figures(it)));
         let messages = message_figures(&self.messages, self.info.is_simulated);

@@ -1,11 +1,12 @@
 //! The messages of a report: counts of all, and a sample around the failure.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, HashMap, HashSet},
     hash::Hash,
     time::Duration,
 };
 
+use foldhash::fast::FixedState;
 use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
@@ -88,6 +89,12 @@ pub struct TypeCounts {
     pub by_timers: u64,
     /// How many had each outcome, in the order of [`Messages::end`]. Duplicates count as well.
     pub ends: [u64; 4],
+    /// How many of those outcomes are those of duplicates.
+    #[serde(default)]
+    pub copies: u64,
+    /// How many had no outcome when the run ended.
+    #[serde(default)]
+    pub in_flight: u64,
 }
 
 /// Takes the events of a journal in order, and keeps counts and a sample.
@@ -102,6 +109,8 @@ pub(super) struct Collector {
     out: Messages,
     types: HashMap<String, TypeCounts>,
     pairs: HashMap<[String; 2], u64>,
+    /// The numbers of the messages that have no outcome yet.
+    in_flight: HashSet<u64, FixedState>,
     propagation: Option<Tracker>,
 }
 
@@ -122,6 +131,7 @@ impl Collector {
             out: Messages::default(),
             types: HashMap::new(),
             pairs: HashMap::new(),
+            in_flight: HashSet::default(),
             propagation,
         }
     }
@@ -135,7 +145,14 @@ impl Collector {
         *self.out.ends.entry(end.name().to_owned()).or_default() += 1;
         let sent = self.sample.sent(event.id).unwrap_or(time);
         if let Some(line) = Line::read(&event.line) {
-            counted(&mut self.types, line.kind(), OTHERS.to_owned()).ends[usize::from(end.code())] += 1;
+            let of_type = counted(&mut self.types, line.kind(), OTHERS.to_owned());
+            of_type.ends[usize::from(end.code())] += 1;
+            if self.in_flight.remove(&event.id) {
+                of_type.in_flight = of_type.in_flight.saturating_sub(1);
+            } else {
+                of_type.copies += 1;
+            }
+
             if let Some(propagation) = &mut self.propagation {
                 propagation.take(event.kind, event.id, &line, sent, time);
             }
@@ -151,6 +168,8 @@ impl Collector {
         *counted(&mut self.pairs, pair, [OTHERS; 2].map(str::to_owned)) += 1;
         let of_type = counted(&mut self.types, line.kind(), OTHERS.to_owned());
         of_type.sent += 1;
+        of_type.in_flight += 1;
+        self.in_flight.insert(event.id);
         of_type.by_timers += u64::from(event.cause == Some(Cause::Timer));
         let Event { id, handled, .. } = *event;
         let cause = self.untagged_requests.cause(event, &line);

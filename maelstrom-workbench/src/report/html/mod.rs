@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `data`, `evidence`, `figures` | what a report has, the operations that it centres on, and its figures for `results.json` |
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
+//! | `totals` | the figures of the whole run, which the terminal shows too |
 //! | `table` | the events of the table of changes |
 //! | `long_states` | what stays of states that are too long for a page |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
@@ -38,6 +39,7 @@ mod steps;
 mod story;
 mod table;
 mod text;
+mod totals;
 mod untagged_requests;
 
 pub(crate) use charts::latency_quantiles;
@@ -60,6 +62,7 @@ pub use self::{
     sample::MAX_MESSAGES,
     steps::{LogEntry, States},
     story::{StoryStep, StoryTarget},
+    totals::{OutcomeCounts, Totals, describe_stable_latencies},
 };
 
 use std::{ops::Range, time::Duration};

@@ -103,16 +103,17 @@ fn a_run_ends_with_the_delivery_that_breaks_an_invariant_in_the_recovery() {
 }
 
 #[test]
-fn a_long_recovery_lacks_its_middle_but_neither_its_last_states_nor_half_of_a_flight() {
+fn a_long_recovery_lacks_the_states_of_its_middle_but_no_message() {
     let failure = never_silent().recovery_time(ms(300_050)).in_order("c0 → n0: count").failure.unwrap();
     let run = &failure.run;
 
-    assert!(run.states.len() < 2_100 && run.journal.len() < 2_100);
+    assert!(run.states.len() < 2_100);
+    assert_eq!(ids(&failure, EventKind::Send).len() as u64, run.servers.sent + run.clients.sent);
     assert!(run.states.iter().any(|state| state.text.contains("copy: 1 ")));
     assert!(run.states.iter().rfind(|state| state.node == 1).unwrap().text.contains("copy: 3000 "));
     assert_eq!(ids(&failure, EventKind::Send), ids(&failure, EventKind::Receive));
 
-    expect!["the report leaves out 4001 steps in the middle of the recovery"]
+    expect!["the report leaves out the states after 4001 steps in the middle of the recovery"]
         .assert_eq(&run.warnings.join("\n"));
 }
 

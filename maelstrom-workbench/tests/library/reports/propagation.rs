@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use expect_test::expect;
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{
     __private::html::{PropagatedValue, Propagation},
@@ -264,13 +265,26 @@ fn results_have_the_same_figures() {
     };
     let mut all: Vec<i64> = propagation.values.iter().filter_map(|value| took(value, 5)).collect();
     all.sort_unstable();
-    assert_eq!((propagation.all[0], propagation.all[4]), ((0.0, all[0]), (1.0, *all.last().unwrap())));
+    // A value that never reached all nodes is slower than any other.
+    let quantiles = [(0.0, 0), (0.5, 50), (0.95, 95), (0.99, 99)];
+    let reached = quantiles
+        .iter()
+        .filter_map(|(part, percent)| Some((*part, *all.get(propagation.total * percent / 100)?)));
+    assert_eq!(propagation.all, reached.collect::<Vec<_>>());
+    assert!(propagation.incomplete > 0);
     assert_eq!(propagation.incomplete, propagation.total - all.len());
     let figures: Json = serde_json::from_str(&data.figures().to_string()).unwrap();
     assert_eq!(figures["spread"]["incomplete"], propagation.incomplete);
-    let greatest = Duration::from_micros(all.last().unwrap().unsigned_abs()).as_secs_f64() * 1e3;
-    let in_ms = figures["spread"]["all"]["1"].as_f64().unwrap();
-    assert!((greatest - in_ms).abs() < 1e-6, "{in_ms} ms, not {greatest} ms");
+    let least = Duration::from_micros(all[0].unsigned_abs()).as_secs_f64() * 1e3;
+    let in_ms = figures["spread"]["all"]["0"].as_f64().unwrap();
+    assert!((least - in_ms).abs() < 1e-6, "{in_ms} ms, not {least} ms");
+    assert_eq!(figures["spread"]["all"]["1"], Json::Null);
+    expect![[r#"
+        251 of 499 values reached all nodes; half of all values did so within 25 ms
+        median 0 ms, 95 % 17 ms, 99 % 18 ms, max 18 ms, without 248 lost values"#]]
+    .assert_eq(
+        &[&data.totals.propagation, &data.totals.stable_latencies].map(|it| it.clone().unwrap()).join("\n"),
+    );
     assert_eq!(figures["messages"]["total"], data.messages.total);
     let counts = |name: &str| -> u64 {
         figures["messages"][name].as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum()

@@ -52,9 +52,13 @@ pub struct Propagation {
     pub values: Vec<PropagatedValue>,
     /// The number of all values that were added.
     pub total: usize,
-    /// The time until half of the nodes had a value, in µs by quantile.
+    /// The nodes that these figures are about, by their numbers: the members at the end of the run.
+    #[serde(default)]
+    pub members: Vec<usize>,
+    /// The time until half of the nodes had a value, in µs by quantile of all tracked values. A quantile is missing if too few
+    /// values got that far.
     pub half: Vec<(f64, i64)>,
-    /// The time until all nodes had it.
+    /// The time until all nodes had a value, in the same form.
     pub all: Vec<(f64, i64)>,
     /// The number of values that these figures are about.
     pub tracked: usize,
@@ -286,11 +290,18 @@ impl Tracker {
             stopped.dedup();
             ValueTrace { value, stopped }
         });
-        let nodes = run.schedule.nodes.len();
-        let [half, all] = [nodes.div_ceil(2), nodes].map(|count| until(&values, nodes, count));
-        let below = |count| values.iter().filter(|value| reached_nodes(value, nodes).count() < count).count();
+
+        let names = run.faults.members(&run.schedule.nodes, u64::MAX);
+        let members: Vec<usize> =
+            names.into_iter().filter_map(|name| self.by_name.get(name).copied()).collect();
+        let nodes = members.len();
+
+        let [half, all] = [nodes.div_ceil(2), nodes].map(|count| until(&values, &members, count));
+        let below =
+            |count| values.iter().filter(|value| reached_nodes(value, &members).count() < count).count();
         let (below_half, incomplete) = (below(nodes.div_ceil(2)), below(nodes));
         Propagation {
+            members,
             half,
             all,
             tracked: values.len(),
@@ -320,22 +331,23 @@ impl Tracker {
     }
 }
 
-/// Returns when a value reached each node, in order. Services do not count.
-fn reached_nodes(value: &PropagatedValue, nodes: usize) -> impl Iterator<Item = i64> {
-    value.reached.iter().filter(move |(participant, ..)| *participant < nodes).map(|(_, time, _)| *time)
+/// Returns when a value reached each of these nodes, in order of time.
+fn reached_nodes(value: &PropagatedValue, members: &[usize]) -> impl Iterator<Item = i64> {
+    value.reached.iter().filter(|(participant, ..)| members.contains(participant)).map(|(_, time, _)| *time)
 }
 
-/// Returns the time until `count` nodes had a value, by quantile, without those that never reached so many.
-fn until(values: &[PropagatedValue], nodes: usize, count: usize) -> Vec<(f64, i64)> {
+/// Returns the time until `count` nodes had a value, by quantile. A value that never reached so many counts as infinitely slow.
+fn until(values: &[PropagatedValue], members: &[usize], count: usize) -> Vec<(f64, i64)> {
+    const NEVER: i64 = i64::MAX;
+
     let Some(before) = count.checked_sub(1) else { return Vec::new() };
-    let took = values.iter().filter_map(|value| {
-        let time = reached_nodes(value, nodes).nth(before)?;
-        Some(u64::try_from(time - value.added).unwrap_or(0))
-    });
-    let mut took: Vec<u64> = took.collect();
-    took.sort_unstable();
-    let at = |percent| {
-        Some((quantile::part(percent), i64::try_from(quantile(&took, percent)?).unwrap_or(i64::MAX)))
+    let took = |value: &PropagatedValue| {
+        reached_nodes(value, members).nth(before).map_or(NEVER, |time| (time - value.added).max(0))
     };
+    let mut took: Vec<i64> = values.iter().map(took).collect();
+    took.sort_unstable();
+
+    let at =
+        |percent| Some((quantile::part(percent), quantile(&took, percent).filter(|took| *took != NEVER)?));
     PERCENTS.into_iter().filter_map(at).collect()
 }

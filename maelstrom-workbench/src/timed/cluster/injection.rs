@@ -1,6 +1,8 @@
 //! What a fault does to the nodes and to the network. Upgrades, lost disks, joining and leaving count as faults.
 
-use super::{BackendAction, Cluster};
+use std::time::Duration;
+
+use super::{BackendAction, Cluster, faults::copied_at};
 use crate::{
     base::layout::NodeChange,
     harness::{
@@ -12,6 +14,12 @@ use crate::{
 };
 
 impl Cluster<'_> {
+    /// Returns the lines of the copies that the schedule is going to deliver up to a time.
+    pub(crate) fn copies_due_by(&self, time: Duration) -> impl Iterator<Item = &str> {
+        let due = self.main_phase.scheduled_faults().take_while(move |(due, _)| *due <= time);
+        due.filter_map(|(due, fault)| Some(&*copied_at(&fault.message_fault()?, due, &self.transport)?.line))
+    }
+
     /// Makes a step of the nemesis, and records it.
     pub(crate) fn inject(&mut self, step: &Fault, actions: &mut Vec<BackendAction>) {
         let elapsed = self.main_elapsed();

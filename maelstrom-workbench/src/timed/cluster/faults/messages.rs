@@ -84,16 +84,35 @@ pub(super) fn copy(
     recording: &mut Recording,
 ) -> Option<InFlight> {
     let now = recording.now;
-    let inboxes = transport.inboxes.as_ref()?;
-    let message = inboxes.nearest(link, &fault.kind, now.saturating_sub(age), fault.skip)?;
-    if transport.network.is_ordered && !inboxes.is_last_of_link(message) {
-        return None;
-    }
+    let message = original(link, &fault, now.saturating_sub(age), transport)?;
 
     let fate = Fate::Copy(now.saturating_sub(message.at));
     recording.recorder().message_hit(MessageFault { fate, ..fault }, message.id, &message.line);
     recording.log(EventKind::Receive, message.id, None, &message.line);
     Some(message.clone())
+}
+
+/// Returns the message that a fault would copy if it hit at this time. Returns `None` for other faults.
+pub(crate) fn copied_at<'t>(
+    fault: &MessageFault,
+    time: Duration,
+    transport: &'t Transport,
+) -> Option<&'t InFlight> {
+    let Fate::Copy(age) = fault.fate else { return None };
+    original(find_link(fault, transport)?, fault, time.saturating_sub(age), transport)
+}
+
+/// Returns the message of a fault that arrived nearest to a time, unless its link allows no copy of it.
+fn original<'t>(
+    link: [Address; 2],
+    fault: &MessageFault,
+    arrival: Duration,
+    transport: &'t Transport,
+) -> Option<&'t InFlight> {
+    let inboxes = transport.inboxes.as_ref()?;
+    let message = inboxes.nearest(link, &fault.kind, arrival, fault.skip)?;
+
+    (!transport.network.is_ordered || inboxes.is_last_of_link(message)).then_some(message)
 }
 
 /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.

@@ -7,7 +7,7 @@ mod messages;
 use std::time::Duration;
 
 use self::messages::WaitingFaults;
-pub(super) use self::messages::missed_message_fault;
+pub(super) use self::messages::{copied_at, missed_message_fault};
 use super::{
     recording::Recording,
     transport::{Outgoing, Transport},

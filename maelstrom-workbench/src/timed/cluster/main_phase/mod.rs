@@ -271,6 +271,11 @@ impl MainPhase {
         (by_strategy && !config.layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
     }
 
+    /// Returns the faults that a schedule has yet to inject, each with its time in the run.
+    pub(crate) fn scheduled_faults(&self) -> impl Iterator<Item = (Duration, &Fault)> {
+        self.faults.iter().map(|(due, fault)| (self.run_time(*due), fault))
+    }
+
     /// The time at which the next operation or fault is due.
     pub(crate) fn deadline(&self, elapsed: Duration) -> Option<Duration> {
         let op = match &self.ops {

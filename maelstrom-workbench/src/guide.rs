@@ -34,8 +34,8 @@ pub mod every_order {}
 
 /// The step debugger and guided tours.
 ///
-/// With `MAELSTROM_STEP=1`, a failing test opens in the browser at the last good step of its shrunk run, and you choose each further
-/// event. The steps are saved as a trace, which [`Simulation::in_order`](crate::Simulation::in_order) replays.
+/// With `MAELSTROM_STEP=1`, a failing test opens in the browser before the last step that its failure needs. You follow the shrunk
+/// run from there, or choose each further event. The steps are saved as a trace, which [`Simulation::in_order`](crate::Simulation::in_order) replays.
 ///
 /// Each branch has a file of its own: `steps.txt`, `steps-2.txt` and so on, in the folder that the test prints. Random
 /// continuations are repeatable, because their link carries a seed.

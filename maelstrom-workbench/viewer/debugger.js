@@ -96,7 +96,7 @@ function operationForm(at, examples) {
 function earlierSteps({ listed, unlisted }) {
   if (!listed.length) return [];
 
-  const steps = listed.map(([time, text]) => make("li", {}, `${clock(time)}: ${text}`));
+  const steps = listed.map(([time, text]) => make("li", {}, `${clock(time)}: `, ...prose(text)));
   return [
     make("h2", {}, "Earlier in the test's run"),
     ...(unlisted ? [make("p", {}, `The list leaves out ${plural(unlisted, "step")}.`)] : []),
@@ -124,25 +124,33 @@ export function showControls() {
   by("by-hand").hidden = !controls;
   if (!controls || !menu) return;
   const { at, first_step, further, problem, requests, test, text } = controls;
-  const { earlier, failure, next, others, path } = menu;
+  const { earlier, failure, follow, next, others, path } = menu;
   if (failure !== null && report.verdict !== "invalid") announce(failure);
 
   const [about, after] = text ?? [];
-  const parts = [
+  const choices = [
     ...(problem ? [make("p", { className: "lost" }, ...prose(problem))] : []),
     ...(about ? about.split("\n").map((line) => make("p", { className: "about" }, ...prose(line))) : []),
     ...(after ? [make("p", {}, make("a", { id: "next", href: after }, "next →"))] : []),
+    ...(follow.length ? [make("p", { id: "follow" }, ...follow.map(stepAnchor))] : []),
     ...(requests.length ? [make("h2", {}, "A client begins"), operationForm(at, requests)] : []),
     ...(next.length ? [make("h2", {}, "What happens next?")] : []),
     make("div", { id: "next-steps" }, ...nextSteps(next)),
     make("p", { id: "further-steps", className: "actions" }, ...further.map(anchor)),
+    ...section("Other paths", others.map(stepAnchor)),
+    ...(test ? [make("details", {}, make("summary", {}, "As a Rust test"), make("pre", {}, test))] : []),
+  ];
+  const past = [
     ...earlierSteps(earlier),
     make("h2", {}, "Steps so far (click one to go back)"),
     make("ol", { start: first_step }, ...path.map((step) => make("li", {}, stepAnchor(step)))),
-    ...section("Other paths", others.map(stepAnchor)),
-    make("details", {}, make("summary", {}, "As a Rust test"), make("pre", {}, test)),
   ];
-  by("by-hand").append(...parts);
-  const firstStep = by("next-steps").querySelector("a") ?? by("further-steps").querySelector("a");
-  (document.getElementById("next") ?? firstStep)?.focus();
+
+  // Each part scrolls by itself, so that the last steps are always in view.
+  by("by-hand").append(make("div", { id: "choices" }, ...choices), make("div", { id: "past", tabIndex: 0 }, ...past));
+  by("past").scrollTop = by("past").scrollHeight;
+
+  // Scrolling to the link would hide the beginning of a long caption.
+  const first = ["#next", "#follow a", "#next-steps a", "#further-steps a"].map((it) => document.querySelector(it));
+  first.find((link) => link instanceof HTMLElement)?.focus({ preventScroll: true });
 }

@@ -152,6 +152,18 @@ pub(crate) fn figure_8_shows_five_logs(driver: &Driver) {
     let labels = screen.legible_labels();
     assert!(on_lane(&labels, "n4").iter().any(|label| label.text == "leader, term 4"), "{labels:?}");
 
+    // The headline names the step, and the steps so far are in view below all that can happen next.
+    let steps = screen.texts("#by-hand ol li");
+    let cause = &screen.texts("#cause")[0];
+    assert!(
+        steps.iter().zip(1..).any(|(step, number)| cause.contains(&format!("step {number} ({step})"))),
+        "{cause}"
+    );
+    let is_in_view =
+        "['#past h2', '#past li:last-child'].map((it) => document.querySelector(it).getBoundingClientRect())
+        .every(({ top, bottom }) => top > 0 && bottom <= innerHeight)";
+    assert_eq!(screen.browser.value(is_in_view).unwrap(), true);
+
     // What can happen next is listed by link, and the fields of messages are folded.
     let links = screen.texts("#next-steps h3");
     assert!(links.contains(&"n0 → n3".to_owned()) && links.ends_with(&["nodes".to_owned()]), "{links:?}");

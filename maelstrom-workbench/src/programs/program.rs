@@ -8,21 +8,19 @@ use std::{
     path::{Path, PathBuf},
     process::Stdio,
     sync::Arc,
-    time::Duration,
 };
 
 use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
 use crate::{
     base::signals::is_interrupted,
     diagnosis::{Diagnosis, repeat::FirstRun},
-    harness::{checker::Options, record::Run, workload::Workload},
+    harness::{checker::Options, workload::Workload},
     model_check::{
         self, Bounds, Exploration, Oracle, Plan, Scripts, Setup, TestSpec,
-        debugger::{self, ByHand, Opening, last_good_time, replay_or_debug},
+        debugger::{self, ByHand, FailingSimulation, replay_or_debug},
         trace::{Origin, Trace},
     },
     programs::process::Programs,
-    report::findings::TurningPoint,
     timed::{
         backend::SimulatedBackend,
         config::{ClusterOptions, Variation},
@@ -169,37 +167,8 @@ impl Program {
         ByHand::new(self.setup_of_trace(&trace, Bounds::for_trace(&trace.settings)))
     }
 
-    /// Opens a failing run that was [simulated](crate::lockstep::simulate) in the step debugger, at its last
-    /// good step, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
-    ///
-    /// # Errors
-    /// If the program can't be started.
-    pub fn open_by_hand(
-        &self,
-        run: &Run,
-        turning_point: Option<&TurningPoint>,
-        folder: &Path,
-    ) -> io::Result<()> {
-        self.open_run(run, None, turning_point, folder)
-    }
-
-    /// With `first` it compares the steps that it repeats.
-    fn open_run(
-        &self,
-        run: &Run,
-        first: Option<&FirstRun<'_>>,
-        turning_point: Option<&TurningPoint>,
-        folder: &Path,
-    ) -> io::Result<()> {
-        if !debugger::is_requested() {
-            return Ok(());
-        }
-
-        let setup = self.setup_after(self.test.config.clone(), last_good_time(run, turning_point), first)?;
-        ByHand::new(setup).before_failure_of(run).open(&Trace::default(), Some(folder))
-    }
-
-    /// Like [`open_by_hand`](Self::open_by_hand), and prefers the shrunk run of a diagnosis.
+    /// Opens a failing run that was [simulated](crate::lockstep::simulate) in the step debugger, shortly before its
+    /// failure, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
     ///
     /// # Errors
     /// If the program can't be started, if the steps differ, or if saved steps are for other nodes.
@@ -214,61 +183,50 @@ impl Program {
             return Ok(());
         }
 
-        let (trace, compared) = match Opening::of(first, diagnosis) {
-            Opening::Saved(trace) => (*trace, None),
-            Opening::Shrunk { run, changes, until } => {
-                let seed = first.run.seed;
-                let origin = Origin::TimedRun {
-                    seed,
-                    strategy: PLAIN,
-                    until,
-                    has_own_clients: false,
-                    fits_faults: false,
-                    kills_take_turns: false,
-                };
-
-                let mut trace = Trace::starting_at(Some(origin));
-                trace.settings.shrunk = Some(changes);
-                (trace, Some(run))
-            }
-            Opening::Original => (Trace::default(), None),
+        let trace_leaving = |until| {
+            Trace::starting_at(Some(Origin::TimedRun {
+                seed: first.run.seed,
+                strategy: PLAIN,
+                until,
+                has_own_clients: false,
+                fits_faults: false,
+                kills_take_turns: false,
+            }))
+        };
+        let simulation = FailingSimulation {
+            first,
+            diagnosis,
+            trace_leaving: &trace_leaving,
+            setup: &|trace, transcriber| self.setup_after_prefix(trace, transcriber),
         };
 
-        let (Some(Origin::TimedRun { until, .. }), Some(shrunk)) = (trace.origin, &trace.settings.shrunk)
-        else {
-            return self.open_run(first.run, Some(first), diagnosis.turning_point.as_ref(), folder);
+        let (debugger, trace) = simulation.debugger()?;
+        debugger.open(&trace, Some(folder))
+    }
+
+    /// Runs the timed prefix of a trace, and returns the setup that continues it.
+    fn setup_after_prefix(&self, trace: &Trace, transcriber: &mut Transcriber) -> io::Result<Setup> {
+        let Some(Origin::TimedRun { until, .. }) = trace.origin else {
+            unreachable!("the debugger leaves a failing simulation at some time");
         };
-        if let Some(node) = shrunk.schedule.nodes.iter().find(|node| !self.test.config.nodes.contains(node)) {
+
+        let own = &self.test.config;
+        let config = trace.settings.shrunk.as_ref().map_or_else(|| own.clone(), |shrunk| shrunk.config(own));
+        if let Some(node) = config.nodes.iter().find(|node| !own.nodes.contains(node)) {
             return Err(io::Error::other(format!(
                 "its steps are for the node {node}, which this test lacks"
             )));
         }
 
-        let setup = self.setup_after(shrunk.config(&self.test.config), until, compared.as_deref())?;
-        let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
-        let told = diagnosis.shrunk.as_ref().map_or(first.run, |shrunk| &shrunk.run);
-
-        ByHand::new(Setup { scripts, ..setup }).before_failure_of(told).open(&trace, Some(folder))
-    }
-
-    /// Returns the setup that continues a timed run from a time. With `first` it compares the steps that it repeats.
-    fn setup_after(
-        &self,
-        config: ClusterOptions,
-        time: Duration,
-        first: Option<&FirstRun<'_>>,
-    ) -> io::Result<Setup> {
         let test = TestSpec { config: config.clone(), ..self.test.clone() };
         let setup = self.setup_of(test, Mode::Timed(Timed::default()), Stdio::null, &[]);
 
         let config = config.with_journal(true);
         let backend = SimulatedBackend::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
-        let prefix = match first {
-            Some(first) => first.repeat_beginning(|transcriber| backend.run_until(time, transcriber))?,
-            None => backend.run_until(time, &mut Transcriber::default()),
-        };
+        let prefix = Some(backend.run_until(until, transcriber));
 
-        Ok(Setup { prefix: Some(prefix), ..setup })
+        let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
+        Ok(Setup { prefix, scripts, ..setup })
     }
 
     fn replay(&self, trace: &Trace) -> Exploration {

@@ -7,11 +7,11 @@ use crate::{
         history::nanos::nanos,
         journal::{Event, EventKind, is_client, summary},
     },
-    harness::{nemesis::FaultWindows, record::Run},
+    harness::record::{Run, Telling},
     report::html::menu::EarlierSteps,
 };
 
-/// The number of faults that are listed, of messages of clients, and of other messages. With one limit for all, heartbeats would
+/// The number of operations that are listed, of faults, and of messages between nodes. With one limit for all, heartbeats would
 /// displace the rest.
 const MAX_OF_SORT: usize = 20;
 
@@ -19,22 +19,26 @@ const MAX_OF_SORT: usize = 20;
 type Step = (u64, String);
 
 pub(super) fn earlier_steps(run: &Run) -> EarlierSteps {
+    let faults = run.fault_entries();
+    let operations: Vec<usize> = run.history.outline().invocations().map(|(it, _)| it.index).collect();
+    let is_between_nodes = |event: &&Event| {
+        let [_, src, dest] = summary(&event.line);
+        !is_caller(run, &src) && !is_caller(run, &dest)
+    };
     let ends =
         run.journal.iter().filter(|event| event.kind != EventKind::Send && event.time > run.history_start);
-    let (of_clients, of_nodes): (Vec<_>, Vec<_>) = ends.partition(|event| {
-        let [_, src, dest] = summary(&event.line);
-        is_caller(run, &src) || is_caller(run, &dest)
-    });
-    let faults = faults(run);
+    let messages: Vec<&Event> = ends.filter(is_between_nodes).collect();
 
-    let mut steps = last(&faults).to_vec();
-    let mut messages = [last(&of_clients), last(&of_nodes)].concat();
-    messages.compact_sort_by_key(|event| (event.time, event.id));
-    steps.extend(messages.into_iter().map(|event| message(run, event)));
+    // The terminal tells operations and faults in the same words.
+    let listed = last(&operations).iter().filter_map(|index| run.operation_entry(*index, Telling::Excerpt));
+    let entries = last(&faults).iter().cloned().chain(listed);
+
+    let mut steps: Vec<Step> = entries.map(|entry| (entry.time, entry.text)).collect();
+    steps.extend(last(&messages).iter().map(|event| message(run, event)));
     steps.compact_sort_by_key(|(time, _)| *time);
 
     EarlierSteps {
-        unlisted: faults.len() + of_clients.len() + of_nodes.len() - steps.len(),
+        unlisted: faults.len() + operations.len() + messages.len() - steps.len(),
         listed: steps.into_iter().map(|(time, text)| (time / 1_000, text)).collect(),
     }
 }
@@ -49,7 +53,6 @@ fn is_caller(run: &Run, name: &String) -> bool {
 
 fn message(run: &Run, event: &Event) -> Step {
     let [kind, src, dest] = summary(&event.line);
-    let [src, dest] = [src, dest].map(|name| if is_caller(run, &name) { "client".to_owned() } else { name });
 
     let outcome = match event.kind {
         EventKind::Send | EventKind::Receive => "",
@@ -58,22 +61,4 @@ fn message(run: &Run, event: &Event) -> Step {
         EventKind::ReceiverDown => " finds its receiver down",
     };
     (nanos(event.time.saturating_sub(run.history_start)), format!("{src} → {dest}: {kind}{outcome}"))
-}
-
-/// Returns the beginnings and ends of faults, in order of time.
-fn faults(run: &Run) -> Vec<Step> {
-    let mut steps = Vec::new();
-
-    for FaultWindows { effect, windows } in run.fault_windows() {
-        for (start, end) in windows {
-            steps.push((start, effect.beginning()));
-            steps.extend(end.map(|end| (end, effect.end())));
-        }
-    }
-    steps.extend(run.faults.crashes.iter().map(|crash| (crash.start, crash.what(&run.schedule.nodes))));
-    steps.extend(run.faults.changes.iter().map(|change| (change.time, change.what())));
-    steps.extend(run.faults.jumps.iter().map(|jump| (jump.time, jump.what())));
-
-    steps.compact_sort_by_key(|(time, _)| *time);
-    steps
 }

@@ -2,18 +2,22 @@
 //!
 //! It takes transitions of the model checker's state space, and keeps them in a [`tree`]. [`session`] has
 //! what a person can do, [`cuts`] which links are cut, [`page`] shows one point, and [`server`] loads and serves it all.
+//! After a failing simulation, [`opening`] chooses where the debugger begins, and [`test_run`] has the steps from there to the failure.
 
 mod cuts;
 mod earlier_steps;
 mod opening;
+mod opening_times;
 mod page;
 mod query;
 mod server;
 mod session;
+mod test_run;
+mod timed_steps;
 mod tree;
 
 pub use self::session::ByHand;
 pub(crate) use self::{
-    opening::{Opening, last_good_time, replay_or_debug},
+    opening::{FailingSimulation, replay_or_debug},
     server::is_requested,
 };

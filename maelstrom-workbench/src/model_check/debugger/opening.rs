@@ -1,51 +1,107 @@
-//! Where the step debugger opens: at a trace, or at the last good step of a timed run.
+//! Where the step debugger opens: at a trace, or shortly before the last step that the failure of a timed run needs.
 
-use std::{path::Path, time::Duration};
+use std::time::Duration;
 
 use super::{
     ByHand, is_requested,
+    opening_times::{opening_times, time_of_steps_without_origin},
     server::{read_trace, requested_file},
+    test_run::TestRun,
 };
 use crate::{
-    diagnosis::{Diagnosis, repeat::FirstRun},
-    harness::record::Run,
+    diagnosis::{
+        Diagnosis, Journal,
+        repeat::{Divergence, FirstRun, RerunError},
+    },
+    harness::panics,
     model_check::{
         self, Bounds, Exploration, Setup,
         trace::{Origin, ShrunkRun, Trace},
     },
-    report::findings::TurningPoint,
+    timed::transcript::Transcriber,
 };
 
-/// Where the step debugger begins after a failing simulation.
-pub(crate) enum Opening<'r> {
-    /// The environment names a file that says from which run it continues.
-    Saved(Box<Trace>),
-    /// The shrunk run, which the user has read.
-    Shrunk { run: Box<FirstRun<'r>>, changes: ShrunkRun, until: Duration },
-    /// The original run: there is no other, or the environment names a file whose steps continue it without saying so.
-    Original,
+/// A failing simulation, and the means to stop it at any time.
+pub(crate) struct FailingSimulation<'s, E> {
+    pub(crate) first: &'s FirstRun<'s>,
+    pub(crate) diagnosis: &'s Diagnosis,
+    /// Returns a trace without steps that continues the first run from a time.
+    pub(crate) trace_leaving: &'s dyn Fn(Duration) -> Trace,
+    /// Runs the timed prefix of a trace, and returns the setup that continues it.
+    pub(crate) setup: &'s dyn Fn(&Trace, &mut Transcriber) -> Result<Setup, E>,
 }
 
-impl<'r> Opening<'r> {
-    pub(crate) fn of(first: &'r FirstRun<'_>, diagnosis: &'r Diagnosis) -> Self {
+impl<E: From<Divergence>> FailingSimulation<'_, E> {
+    /// Returns the step debugger, and the trace with which it opens. It prefers the shrunk run, which the user has read.
+    ///
+    /// # Errors
+    /// If the nodes can't be started, or if a rerun differs from the run that it repeats.
+    pub(crate) fn debugger(&self) -> Result<(ByHand, Trace), E> {
+        let Self { first, diagnosis, .. } = *self;
+
+        // A file that can't be read is reported when it is followed.
         if let Some(file) = requested_file() {
-            return Self::of_file(&file);
+            return self.resume(read_trace(&file).ok());
         }
 
-        let shrunk = diagnosis.shrunk.as_ref().and_then(|shrunk| {
-            let changes = ShrunkRun::of(&shrunk.options)?;
-            let run = Box::new(first.of_shrunk(shrunk, &diagnosis.shrunk_transcript));
-            Some(Self::Shrunk { run, changes, until: time_in_shrunk_run(&shrunk.run) })
-        });
-        shrunk.unwrap_or(Self::Original)
+        match diagnosis.shrunk.as_ref().and_then(|it| Some((it, ShrunkRun::of(&it.options)?))) {
+            Some((shrunk, changes)) => {
+                self.open(&first.of_shrunk(shrunk, &diagnosis.shrunk_transcript), Some(&changes))
+            }
+            None => self.open(first, None),
+        }
     }
 
-    /// A file that can't be read is reported when it is followed.
-    fn of_file(file: &Path) -> Self {
-        let trace = read_trace(file).ok();
-        let of_timed_run = trace.filter(|trace| matches!(trace.origin, Some(Origin::TimedRun { .. })));
+    /// Returns the debugger for saved steps, which decide where the timed run is left.
+    fn resume(&self, saved: Option<Trace>) -> Result<(ByHand, Trace), E> {
+        let Self { first, diagnosis, .. } = *self;
 
-        of_timed_run.map(Box::new).map_or(Self::Original, Self::Saved)
+        if let Some(trace) = saved.filter(|trace| matches!(trace.origin, Some(Origin::TimedRun { .. }))) {
+            let setup = (self.setup)(&trace, &mut Transcriber::default())?;
+            let told = diagnosis.shrunk.as_ref().map_or(first.run, |shrunk| &shrunk.run);
+            return Ok((ByHand::new(setup).before_failure_of(told), trace));
+        }
+
+        let until = time_of_steps_without_origin(first.run, diagnosis.turning_point.as_ref());
+        let trace = (self.trace_leaving)(until);
+        let setup = first.repeat_beginning(|transcriber| (self.setup)(&trace, transcriber))??;
+        Ok((ByHand::new(setup).before_failure_of(first.run), trace))
+    }
+
+    /// Opens a run at the first of its [`opening_times`] from which the debugger's own steps reach the same failure.
+    fn open(&self, failing: &FirstRun<'_>, shrunk: Option<&ShrunkRun>) -> Result<(ByHand, Trace), E> {
+        let explain = |divergence: Divergence| match shrunk {
+            Some(_) => divergence.of_shrunk_run(),
+            None => divergence,
+        };
+        let run = match failing.with_details(Journal::Missing) {
+            Ok(run) => run,
+            Err(RerunError::Differs(divergence)) => return Err(explain(divergence).into()),
+            // The setup below reports why the nodes do not start.
+            Err(RerunError::NotMade(_)) => failing.run.clone(),
+        };
+
+        let turning_point = self.diagnosis.turning_point.as_ref().filter(|_| shrunk.is_none());
+        let mut earliest = None;
+
+        for until in opening_times(&run, shrunk.is_some(), turning_point) {
+            let mut trace = (self.trace_leaving)(until);
+            trace.settings.shrunk = shrunk.cloned();
+
+            let setup = failing.repeat_beginning(|transcriber| (self.setup)(&trace, transcriber));
+            let mut debugger = ByHand::new(setup.map_err(explain)??).before_failure_of(&run);
+            debugger.restart_with(&trace);
+
+            debugger.test_run = panics::without_messages(|| debugger.steps_to_failure(&run, until));
+            if debugger.test_run.is_some() {
+                return Ok((debugger, trace));
+            }
+            earliest.get_or_insert((debugger, trace));
+        }
+
+        let (mut debugger, trace) = earliest.expect("every run has an opening time");
+        debugger.test_run = Some(TestRun::Timed(Box::new(run)));
+        Ok((debugger, trace))
     }
 }
 
@@ -61,29 +117,13 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
         // A tour tells its end itself.
         if let Some(failure) = replayed.result.failure.as_ref().filter(|_| trace.captions.is_empty()) {
             by_hand = by_hand.before_failure_of(&failure.run);
+
+            // Saved steps may start the cluster in another way.
+            if requested_file().is_none() {
+                by_hand.test_run = Some(by_hand.steps_of_counterexample(&trace));
+            }
         }
         by_hand.open(&trace, None);
     }
     replayed.result
-}
-
-/// Returns the time at which a shrunk run is opened. If a checker blames an operation, its request is then in flight: it is often
-/// the first one, and there would be nothing to see before it.
-fn time_in_shrunk_run(run: &Run) -> Duration {
-    if run.problems.is_empty() {
-        run.failure_time().max(run.setup_end.time)
-    } else {
-        last_good_time(run, None)
-    }
-}
-
-/// Returns the time right before a run's failure became inevitable, or else before it showed.
-pub(crate) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
-    let first_bad_time = match turning_point.and_then(|turning_point| turning_point.event.as_ref()) {
-        Some(event) => run.history_start + Duration::from_nanos(event.time),
-        None => run.failure_time(),
-    };
-
-    // The debugger would not run the rest of a setup.
-    first_bad_time.saturating_sub(Duration::from_nanos(1)).max(run.setup_end.time)
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{ByHand, earlier_steps::earlier_steps, query::Place, tree::PointId};
+use super::{ByHand, earlier_steps::earlier_steps, query::Place, test_run::TestRun, tree::PointId};
 use crate::{
     base::{
         journal::is_client,
@@ -12,6 +12,7 @@ use crate::{
     harness::{
         checker::{Verdict, format::count},
         detectors::unreadable::version_name,
+        record::Run,
     },
     model_check::{
         Action, Choice, NodeIndex,
@@ -29,11 +30,21 @@ pub(super) const MAX_RANDOM_STEPS: usize = 1_000;
 
 /// The maximum number of steps, and of other branches, that are listed.
 const MAX_LISTED: usize = 100;
+/// The number of recent messages that a page shows one by one. Its figures count all.
+const SHOWN_MESSAGES: usize = 300;
+
+const FOLLOW: &str = "follow the test's run to its failure";
+const ABOUT_TIMED_RUN: &str = "This is the test's own run, up to its failure.\n\
+    Repeating it with the debugger's steps did not give this failure. Those steps take no time, draw other random numbers, and \
+    continue no scenario, so you can't choose steps here.";
 
 impl ByHand {
     /// Returns the page as HTML. `file` is where its branch is saved, and `problem` why the last command
     /// failed.
     pub(super) fn page(&mut self, mut place: Place, file: &Path, mut problem: Option<String>) -> String {
+        if let (true, Some(TestRun::Timed(run))) = (place.shows_timed_run, &self.test_run) {
+            return self.page_of_timed_run(run, &place);
+        }
         let mut run = self.run(place.at, place.healed);
 
         // A run that has failed is over.
@@ -47,6 +58,9 @@ impl ByHand {
 
         let mut controls = self.controls(&place, file, problem);
         let mut menu = self.menu(&place);
+        if run.verdict() != Verdict::Invalid {
+            menu.follow = self.links_along_test_run(&place);
+        }
         if place.is_recovered {
             self.add_recovery(&mut controls, &mut menu, &place);
         } else {
@@ -55,8 +69,35 @@ impl ByHand {
             controls.further = self.shortcuts(&place, &choices, can_recover);
         }
 
-        let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
+        let data = ReportData::of_last_messages(&run, RunInfo::new(self.space.setup.name()), SHOWN_MESSAGES);
         ReportPage::of(&run, data).with_controls(controls, menu).html()
+    }
+
+    fn page_of_timed_run(&self, run: &Run, place: &Place) -> String {
+        let controls = Controls {
+            at: place.address(),
+            text: Some((ABOUT_TIMED_RUN.to_owned(), None)),
+            further: vec![("go back to the debugger's steps".to_owned(), place.address())],
+            ..Controls::default()
+        };
+        let menu = Menu { earlier: earlier_steps(run), ..Menu::default() };
+
+        ReportPage::new(run, RunInfo::new(self.space.setup.name())).with_controls(controls, menu).html()
+    }
+
+    /// Returns the link to the next step of the test's run, if the steps so far are that run's, and the link to its failure.
+    fn links_along_test_run(&self, place: &Place) -> Vec<Anchor> {
+        let to_failure = match &self.test_run {
+            Some(TestRun::Steps { steps, .. }) => place.address_to_follow(steps.len() + 1),
+            Some(TestRun::Timed(_)) => place.address_of_timed_run(),
+            None => return Vec::new(),
+        };
+
+        let next = self.next_step_of_test_run(place.at).filter(|_| !place.is_recovered).map(|step| {
+            let address = place.address_to_follow(self.tree[place.at].depth + 1);
+            self.step_anchor("next in the test's run: ", step, address)
+        });
+        next.into_iter().chain([Anchor::new(FOLLOW, FOLLOW, to_failure)]).collect()
     }
 
     fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {
@@ -87,6 +128,7 @@ impl ByHand {
         let listed = &path[path.len().saturating_sub(MAX_LISTED)..];
 
         Menu {
+            follow: Vec::new(),
             next: Vec::new(),
             path: listed
                 .iter()
@@ -194,12 +236,20 @@ impl ByHand {
 
     /// Returns the link to the point after a step. `opening` comes before the step.
     fn step_anchor(&self, opening: &str, step: &TraceStep, address: String) -> Anchor {
+        Anchor {
+            label: format!("{opening}{}", self.brief_step(step)),
+            title: format!("{opening}{step}"),
+            address,
+        }
+    }
+
+    /// Returns a step as the page lists it, without the fields of its message.
+    pub(super) fn brief_step(&self, step: &TraceStep) -> TraceStep {
         let mut brief = step.clone();
         if let TraceEvent::Message { label, .. } = &mut brief.event {
             *label = self.brief(label);
         }
-
-        Anchor { label: format!("{opening}{brief}"), title: format!("{opening}{step}"), address }
+        brief
     }
 
     /// Returns a message without its fields and its key. Traces number their clients, which the history knows as processes, so

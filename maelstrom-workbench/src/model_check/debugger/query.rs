@@ -26,6 +26,8 @@ pub(super) struct Place {
     pub(super) healed: Option<PointId>,
     /// Whether a recovery follows the point. It is no point itself, since no step can follow it.
     pub(super) is_recovered: bool,
+    /// Whether the page shows the end of the test's [timed run](super::test_run::TestRun::Timed) instead of the point.
+    pub(super) shows_timed_run: bool,
 }
 
 pub(super) enum Command {
@@ -35,6 +37,8 @@ pub(super) enum Command {
     Reconnect,
     /// End the run with a recovery.
     Recover,
+    /// Make this many steps of the test's run, from the first point on.
+    FollowTestRun(usize),
     ContinueAtRandom {
         seed: u64,
         steps: usize,
@@ -59,14 +63,16 @@ impl Query {
         let isolated = isolated.map(|node| NodeIndex::new(node.into())).collect();
         let healed = parameters.get("healed").and_then(|number| tree.find(number));
         let is_recovered = parameters.0.contains_key("recovered");
+        let shows_timed_run = parameters.0.contains_key("timed");
 
-        Self { place: Place { at, isolated, healed, is_recovered }, command: parameters.command() }
+        let place = Place { at, isolated, healed, is_recovered, shows_timed_run };
+        Self { place, command: parameters.command() }
     }
 }
 
 impl Place {
     pub(super) fn new(at: PointId) -> Self {
-        Self { at, isolated: BTreeSet::new(), healed: None, is_recovered: false }
+        Self { at, isolated: BTreeSet::new(), healed: None, is_recovered: false, shows_timed_run: false }
     }
 
     pub(super) fn address(&self) -> String {
@@ -99,6 +105,14 @@ impl Place {
         format!("{}&recover=1", self.address())
     }
 
+    pub(super) fn address_to_follow(&self, steps: usize) -> String {
+        format!("{}&follow={steps}", self.address_of(self.at))
+    }
+
+    pub(super) fn address_of_timed_run(&self) -> String {
+        format!("{}&timed=1", self.address_of(self.at))
+    }
+
     pub(super) fn address_to_continue(&self, seed: usize, steps: usize) -> String {
         format!("{}&seed={seed}&steps={steps}", self.address())
     }
@@ -124,6 +138,8 @@ impl<'q> Parameters<'q> {
             Some(Command::Reconnect)
         } else if self.0.contains_key("recover") {
             Some(Command::Recover)
+        } else if let Some(steps) = self.get("follow") {
+            Some(Command::FollowTestRun(steps))
         } else if let Some(seed) = self.get("seed") {
             Some(Command::ContinueAtRandom { seed, steps: self.get("steps")? })
         } else {

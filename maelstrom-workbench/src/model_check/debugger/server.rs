@@ -149,12 +149,8 @@ impl ByHand {
         let Query { mut place, command } = Query::parse(query, &self.tree);
         place.healed = self.healing_point(&place);
 
-        let is_recovered = matches!(command, Some(Command::Recover));
         let mut problem = match command.map(|command| self.execute(&place, command)) {
-            Some(Ok(next)) => {
-                let at = self.lose_cut_messages(&place, next);
-                return Response::redirect(&Place { at, is_recovered, ..place }.address());
-            }
+            Some(Ok(next)) => return Response::redirect(&next.address()),
             Some(Err(error)) => Some(error.to_string()),
             None => None,
         };
@@ -166,25 +162,32 @@ impl ByHand {
         Response::text(HTML, self.page(place, &file, problem))
     }
 
-    fn execute(&mut self, place: &Place, command: Command) -> Result<PointId, CommandError> {
+    /// Returns the place after a command.
+    fn execute(&mut self, place: &Place, command: Command) -> Result<Place, CommandError> {
         let at = place.at;
+        let is_recovered = matches!(command, Command::Recover);
 
-        match command {
+        let next = match command {
             Command::Choose(position) => {
                 let choice = *self.choices(at).get(position).ok_or(CommandError::NoSuchStep)?;
-                Ok(self.choose(at, choice))
+                self.choose(at, choice)
             }
-            Command::Reconnect => Ok(at),
-            Command::Recover => Ok(self.restart_down_nodes(at)),
+            Command::Reconnect => at,
+            Command::Recover => self.restart_down_nodes(at),
+            // The test's run has its own losses, whatever a person has cut.
+            Command::FollowTestRun(steps) => {
+                return self.follow_test_run(steps).ok_or(CommandError::NoSuchStep);
+            }
             Command::ContinueAtRandom { seed, steps } => {
-                Ok(self.continue_at_random(place, seed, steps.min(MAX_RANDOM_STEPS)))
+                self.continue_at_random(place, seed, steps.min(MAX_RANDOM_STEPS))
             }
             Command::Request { node, body } => {
                 let body = serde_json::from_str(&body).map_err(|_| RequestError::NotAnObject)?;
                 let action = self.space.request(&self.tree[at].state, &node, body)?;
-                Ok(self.choose(at, action.into()))
+                self.choose(at, action.into())
             }
-        }
+        };
+        Ok(Place { at: self.lose_cut_messages(place, next), is_recovered, ..place.clone() })
     }
 
     /// Going back to an earlier point must not shorten the file.

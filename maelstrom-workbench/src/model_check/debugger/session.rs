@@ -1,10 +1,11 @@
 //! What a person can do with a cluster in the step debugger.
 
-use std::fmt;
+use std::{fmt, rc::Rc};
 
 use super::{
     cuts::Partition,
     query::Place,
+    test_run::TestRun,
     tree::{Edge, PointId, Tree},
 };
 use crate::{
@@ -13,12 +14,12 @@ use crate::{
     model_check::{
         Action, Address, Choice, ImpossibleStep, NodeIndex, Setup, StateSpace, TraceRecording,
         trace::{Caption, Trace, Version},
+        violation::{Defect, Violation},
     },
     report::html::{ReportData, RunInfo},
 };
 
-// Each step has a report of its own, which stays small by showing only the recent past.
-const SHOWN_EVENTS: usize = 300;
+/// The number of recent states of nodes that a page shows. Each step has a page of its own, which has to stay small.
 const SHOWN_STATES: usize = 60;
 
 /// While messages are in flight, one of this many random steps fires a timer.
@@ -35,6 +36,8 @@ pub struct ByHand {
     pub(super) tour: Vec<TourStop>,
     /// The headline of the failing run that was opened.
     pub(super) failure: Option<String>,
+    /// How that run went on from the first point.
+    pub(super) test_run: Option<TestRun>,
     /// The last run that was shown. The next one usually extends it.
     recorded: Option<Recorded>,
 }
@@ -65,7 +68,7 @@ impl ByHand {
         let mut space = StateSpace::for_stepping(setup);
         let tree = Tree::new(space.initial_state());
 
-        Self { space, tree, partition, tour: Vec::new(), failure: None, recorded: None }
+        Self { space, tree, partition, tour: Vec::new(), failure: None, test_run: None, recorded: None }
     }
 
     /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
@@ -98,8 +101,20 @@ impl ByHand {
         }
 
         let mut state = self.tree[at].state.clone();
-        let transition = self.space.take(&mut state, choice);
+        let mut transition = self.space.take(&mut state, choice);
+
+        // A trace ends at a violation, but a person can go on.
+        if let Some(Violation::Defect(Defect::Property(violation))) = &mut transition.violation {
+            let step = format!("step {} ({})", self.tree[at].depth + 1, self.brief_step(&transition.step));
+            *violation = Rc::new(violation.in_step(step));
+        }
         self.tree.add(at, transition, state)
+    }
+
+    /// Removes all points but the first.
+    pub(super) fn forget_steps(&mut self) {
+        self.tree = Tree::new(self.tree[PointId::ROOT].state.clone());
+        self.recorded = None;
     }
 
     /// Whether a message can be delivered or a timer can fire.
@@ -251,7 +266,7 @@ impl ByHand {
                 recording.end_faults(Partition::has_kind);
             }
             recording.add_transition(&self.space.setup, &self.space.messages, &edge.transition);
-            recording.trim(SHOWN_EVENTS, SHOWN_STATES);
+            recording.trim_states(SHOWN_STATES);
         }
         self.recorded = Some(Recorded { up_to: at, healed: healed_before(at), recording: recording.clone() });
 
@@ -271,7 +286,7 @@ impl ByHand {
         at
     }
 
-    fn is_invalid(&mut self, at: PointId) -> bool {
+    pub(super) fn is_invalid(&mut self, at: PointId) -> bool {
         self.run(at, None).verdict() == Verdict::Invalid
     }
 }

@@ -1,6 +1,6 @@
 //! What a recording has to know of its faults: which still last, and which node one has just hit.
 
-use super::TraceRecording;
+use super::{STEP_TIME, TraceRecording};
 use crate::{
     base::history::nanos::nanos,
     harness::nemesis::{Fault, FaultKind},
@@ -17,6 +17,10 @@ impl TraceRecording {
             lasting.extend((step.is_beginning() && is_ended(kind)).then_some(kind));
         }
 
+        // At the time of the last step, the end could be listed before a loss that the fault has caused.
+        if !lasting.is_empty() {
+            self.run.duration += STEP_TIME;
+        }
         for kind in lasting {
             self.recorder().faults_ended(kind, None);
         }

@@ -161,9 +161,8 @@ impl TraceRecording {
         }
     }
 
-    /// Drops old events of the journal and old states of nodes, but keeps at least these numbers.
-    pub(crate) fn trim(&mut self, events: usize, states: usize) {
-        keep_last(&mut self.run.journal, events);
+    /// Drops old states of nodes, but keeps at least this number. The journal stays whole, since figures are counted from it.
+    pub(crate) fn trim_states(&mut self, states: usize) {
         keep_last_states(&mut self.run.states, states);
         keep_last(&mut self.run.statuses, StatusChange::MAX_KEPT);
     }
@@ -501,10 +500,11 @@ impl TraceRecording {
     fn begin_process(&mut self, context: Context<'_>, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);
-        self.recorder().name_client(process, context.messages.name(client));
 
-        // The processes of a prefix keep their nodes only while the number of clients stays.
+        // The processes of a prefix keep the names that the timed run gave them. They keep their nodes only while the number of clients stays.
         if context.setup.prefix.is_none() {
+            self.recorder().name_client(process, context.messages.name(client));
+
             let schedule = &mut self.run.schedule;
             let needed = usize::try_from(process + 1).expect("there are few processes");
             schedule.concurrency = schedule.concurrency.max(needed.next_multiple_of(schedule.nodes.len()));

@@ -53,6 +53,11 @@ impl Focus {
 }
 
 impl Run {
+    /// Returns the indices of the invocations of the operations that show the failure.
+    pub(crate) fn blamed_operations(&self) -> Vec<usize> {
+        Focus::of(self).evidence.operations
+    }
+
     /// Returns when the run failed, by the journal's clock. If a value was lost, that is when it was added.
     pub(crate) fn failure_time(&self) -> Duration {
         let Focus { time, evidence } = Focus::of(self);

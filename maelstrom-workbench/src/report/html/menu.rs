@@ -6,6 +6,8 @@ use super::Controls;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Menu {
+    /// The links along the failing run of the test.
+    pub(crate) follow: Vec<Anchor>,
     /// The messages in flight, and the nodes.
     pub(crate) next: Vec<MenuEntry>,
     /// The last steps so far.

@@ -12,6 +12,7 @@ use std::{
     thread,
 };
 
+use expect_test::expect;
 use maelstrom::Context;
 use maelstrom_workbench::{
     Bounds, Simulation,
@@ -179,6 +180,11 @@ impl Debugger {
         self.follow(&format!("{}&node={node}&request={}", text(&page["by_hand"]["at"]), encoded.concat()))
     }
 
+    /// Follows the first link along the test's run: to its next step, or else to its failure.
+    fn next_of_test(&self, page: &Value) -> Value {
+        self.follow(text(&page["menu"]["follow"][0]["address"]))
+    }
+
     fn first_page(&self) -> Value {
         self.page(&self.address[self.address.find('?').unwrap()..])
     }
@@ -220,6 +226,10 @@ fn steps_with<'p>(page: &'p Value, word: &str) -> Vec<&'p str> {
     items(&page["menu"]["path"]).map(|step| text(&step["label"])).filter(|step| step.contains(word)).collect()
 }
 
+fn earlier_steps(page: &Value) -> Vec<&str> {
+    items(&page["menu"]["earlier"]["listed"]).map(|step| text(&step[1])).collect()
+}
+
 fn story(page: &Value) -> Vec<&str> {
     items(&page["story"]).map(|step| text(&step["text"])).collect()
 }
@@ -243,9 +253,9 @@ fn the_shrunk_run_opens_and_saved_steps_resume_their_own_run() {
     assert_eq!(operations(&page), 2);
     assert!(page["menu"]["failure"].as_str().unwrap().contains("one leads at most"));
 
-    let earlier = page["menu"]["earlier"]["listed"].as_array().unwrap();
-    for text in ["client → n0: nominate", "a partition"] {
-        assert!(earlier.iter().any(|step| step[1].as_str().unwrap().starts_with(text)), "{earlier:?}");
+    let earlier = earlier_steps(&page);
+    for text in ["(at n0): nominate → ok", "a partition"] {
+        assert!(earlier.iter().any(|step| step.contains(text)), "{earlier:?}");
     }
 
     // The second nomination is in flight, and its delivery fails.
@@ -383,6 +393,11 @@ fn a_partition_stops_messages_until_it_is_healed() {
     let recovered = debugger.click(&cut, "run the recovery");
     assert!(recovered["verdict"] == "invalid" && end_of_partition(&recovered).is_some());
 
+    // The clients keep their names, and the partition heals after the loss that it has caused.
+    assert_eq!(recovered["client_names"], json!({}));
+    let position = |words| story(&recovered).iter().position(|step| step.contains(words)).unwrap();
+    assert!(position("was lost") < position("the partition healed"), "{:#?}", story(&recovered));
+
     let healed = debugger.act(&first, "partition", "heal");
     let later = debugger.click(&healed, "continue at random for");
     let gossips = steps_with(&later, "gossip");
@@ -418,10 +433,91 @@ fn a_kill_has_the_status_before_it() {
     }
 
     let debugger = Debugger::open("1");
-    let page = debugger.act(&debugger.first_page(), "generate", "deliver");
-    let page = debugger.act(&page, "n1", "kill");
-    let page = debugger.request(&page, "n1", &json!({"type": "generate"}));
-    assert!(story(&page).contains(&"n1 was killed [n1: issued 1]"), "{:#?}", story(&page));
+    let page = debugger.request(&debugger.first_page(), "n0", &json!({"type": "generate"}));
+    let page = debugger.act(&page, "n0", "kill");
+    let page = debugger.request(&page, "n0", &json!({"type": "generate"}));
+    assert!(story(&page).contains(&"n0 was killed [n0: issued 1]"), "{:#?}", story(&page));
+}
+
+#[test]
+fn a_duplicate_id_opens_before_the_second_operation() {
+    if is_child() {
+        return tickets().nemesis(Nemesis::kills()).run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let mut page = debugger.first_page();
+    expect![[r#"
+        process 1 (at n1): generate → ok "n1-1" after 0.3 ms
+        n1 was killed [n1: issued 1]
+        n1 restarted
+        process 1 (at n1): generate → not completed"#]]
+    .assert_eq(&earlier_steps(&page).join("\n"));
+
+    // The user's own steps show the failure, as the link does.
+    let mut by_hand = page.clone();
+    while by_hand["verdict"] != "invalid" {
+        let name = if action(&by_hand, "init", "deliver").is_some() { "init" } else { "generate" };
+        by_hand = debugger.act(&by_hand, name, "deliver");
+    }
+    while page["verdict"] != "invalid" {
+        page = debugger.next_of_test(&page);
+    }
+    expect![[r#"
+        client → n1: init
+        client → n1: generate"#]]
+    .assert_eq(&steps_with(&page, "").join("\n"));
+    assert_eq!((&page["headline"], &page["menu"]["follow"]), (&by_hand["headline"], &json!([])));
+}
+
+#[test]
+fn a_value_that_a_kill_loses_opens_before_that_kill() {
+    if is_child() {
+        return tellers().nemesis(Nemesis::kills()).run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let page = debugger.first_page();
+    expect!["next in the test's run: n0 is killed, and restarts"]
+        .assert_eq(text(&page["menu"]["follow"][0]["label"]));
+
+    let last = debugger.follow(text(&items(&page["menu"]["follow"]).next_back().unwrap()["address"]));
+    assert_eq!((&last["verdict"], &last["headline"]), (&json!("invalid"), &page["menu"]["failure"]));
+}
+
+#[test]
+fn the_headline_names_the_failing_step_after_further_steps() {
+    if is_child() {
+        return election().run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let failed = debugger.next_of_test(&debugger.first_page());
+    expect![[r#"The invariant "one leads at most" is violated after step 1 (client → n1: nominate)"#]]
+        .assert_eq(text(&failed["headline"]));
+
+    let later = debugger.act(&failed, "n0", "timer");
+    assert!(steps_with(&later, "").len() > steps_with(&failed, "").len());
+    assert_eq!(later["headline"], failed["headline"]);
+}
+
+#[test]
+fn the_figures_count_the_messages_that_a_page_no_longer_shows() {
+    if is_child() {
+        let test = Simulation::<Elector>::without_model().nodes(3).load(|node, _| node.nominate().into());
+        let test = test.always_in_cluster("it is early", |cluster| cluster.time() < ms(20_000));
+        return test.rate(2.0).time_limit(ms(30_000)).diagnosis_time(ms(0)).run().assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let first = debugger.first_page();
+    let later = debugger.act(&first, "n0", "timer");
+    let total = |page: &Value| page["messages"]["total"].as_u64().unwrap();
+
+    // The leader sends a heartbeat to each of the others.
+    assert_eq!((total(&later), items(&later["messages"]["id"]).count()), (total(&first) + 2, 300));
+    expect!["488 messages, 9.76 between nodes for each operation"]
+        .assert_eq(text(&later["totals"]["messages"]));
 }
 
 #[test]

@@ -20,11 +20,14 @@ const MAX_WITH_FIELDS = 12;
 const MIN_FAINT = 40;
 /** The number of copies up to which each stands out. */
 const MAX_PROMINENT = 8;
+/** The distance of a message to its own sender from the node's band, and its least length, in pixels. */
+const LOOP_HEIGHT = 14;
+const MIN_LOOP_LENGTH = 10;
 /** The parts of an arrow beside which its name can be. */
 const NAME_PARTS = [0.5, 0.35, 0.65, 0.22, 0.78, 0.12, 0.88];
 
 /**
- * Returns the arrow between two lanes and times. It ends at their bands and bars.
+ * Returns the arrow between two lanes and times. It ends at their bands and bars. A message to its own sender runs above its lane.
  * @param {Plot} plot
  * @param {number} k
  * @param {number} arrival
@@ -32,6 +35,14 @@ const NAME_PARTS = [0.5, 0.35, 0.65, 0.22, 0.78, 0.12, 0.88];
  */
 function lineTo(plot, k, arrival) {
   const [from, to] = [lanes.from[k], lanes.to[k]];
+  if (from === to) {
+    const [end, y] = [plot.x(arrival), lanes.y(from) - BAND / 2 - LOOP_HEIGHT];
+    return [
+      [Math.min(plot.x(messages.all.sent[k]), end - MIN_LOOP_LENGTH), y],
+      [end, y],
+    ];
+  }
+
   const edge = (/** @type {number} */ lane) =>
     (lane < lanes.firstNode || statuses.byNode.has(lanes.names[lane])) && lanes.height(lane) > 1.5 * BAND
       ? (Math.sign(to - from) * BAND) / 2
@@ -69,9 +80,24 @@ export function drawArrows(plot, { path, others }) {
   for (const k of others) drawArrow(plot, k, 1);
 
   c.globalAlpha = 1;
-  const { item } = selection;
-  for (const k of path) drawArrow(plot, k, item?.kind === "message" && item.id === messages.all.id[k] ? 3 : 1.6);
+  for (const k of path) drawArrow(plot, k, isSelected(k) ? 3 : 1.6);
   c.lineWidth = 1;
+}
+
+/** @param {number} k */
+const isSelected = (k) => selection.item?.kind === "message" && selection.item.id === messages.all.id[k];
+
+/**
+ * Returns the points of an arrow. That of a message to its own sender leaves the lane, and returns to it if the message arrives.
+ * @param {number} k
+ * @param {Line} line
+ * @returns {Point[]}
+ */
+function pointsOf(k, line) {
+  if (lanes.from[k] !== lanes.to[k]) return line;
+
+  const below = (/** @type {Point} */ [x, y]) => /** @type {Point} */ ([x, y + LOOP_HEIGHT]);
+  return [below(line[0]), ...line, ...(messages.isReceived(k) ? [below(line[1])] : [])];
 }
 
 /**
@@ -82,14 +108,15 @@ export function drawArrows(plot, { path, others }) {
 function drawArrow(plot, k, width) {
   const c = plot.context;
   const line = arrowOf(plot, k);
+  const points = pointsOf(k, line);
 
   c.strokeStyle = c.fillStyle = plot.colours[hueOf(filter.typeOf[k])];
   c.lineWidth = width;
   c.setLineDash(messages.isByTimer(k) ? [5, 3] : []);
-  strokeLine(c, line);
+  strokeLine(c, points);
   c.setLineDash([]);
 
-  if (messages.isReceived(k)) return fillHead(c, line);
+  if (messages.isReceived(k)) return fillHead(c, [points[points.length - 2], points[points.length - 1]]);
   if (messages.isInFlight(k)) return strokeBox(c, line[1], 2 + width / 2);
 
   c.strokeStyle = plot.colours.lost;
@@ -97,31 +124,32 @@ function drawArrow(plot, k, width) {
 }
 
 /**
- * Names arrows where that covers no other text, and few arrows.
+ * Names arrows where that covers no other text, and few arrows. The selected one comes first, and its name may cross any arrows.
  * @param {Plot} plot
  * @param {Detail} detail
  */
 export function nameArrows(plot, { path, others, named }) {
-  if (!named.length) return;
+  const selected = path.filter(isSelected);
+  if (!named.length && !selected.length) return;
   const lines = [...path, ...(selection.related ? [] : others)].map((k) => arrowOf(plot, k));
   const isWorse = (/** @type {number} */ k) => Number(!messages.isStopped(k));
 
   // What is sent again and again on one link is named once.
   const done = new Set();
 
-  for (const k of [...named].sort((a, b) => isWorse(a) - isWorse(b))) {
+  for (const k of new Set([...selected, ...named.toSorted((a, b) => isWorse(a) - isWorse(b))])) {
     const kind = cut(messages.word("kind", k), 30);
-    const hasFields = named.length <= MAX_WITH_FIELDS && messages.word("text", k);
+    const hasFields = (named.length <= MAX_WITH_FIELDS || isSelected(k)) && messages.word("text", k);
     const texts = hasFields ? [cut(messages.content(k), 40), kind] : [kind];
 
     const key = `${lanes.from[k]} ${lanes.to[k]} ${texts[0]}`;
     if (done.has(key) && !path.includes(k)) continue;
 
-    const maxCrossings = path.includes(k) ? 2 : 1;
+    const maxCrossings = isSelected(k) ? Infinity : path.includes(k) ? 2 : 1;
     const write = (/** @type {string} */ text) => {
-      const places = placesBeside(plot, text, arrowOf(plot, k), lines);
+      const places = placesBeside(plot, plot.labels.widthOf(text, { isBold: isSelected(k) }), arrowOf(plot, k), lines);
       const free = places.filter(({ crossings }) => crossings <= maxCrossings).map(({ at }) => at);
-      return plot.labels.write(text, free, { area: plot.area });
+      return plot.labels.write(text, free, { area: plot.area, isBold: isSelected(k) });
     };
     if (texts.some(write)) done.add(key);
   }
@@ -130,18 +158,20 @@ export function nameArrows(plot, { path, others, named }) {
 /**
  * Returns the places of a text on both sides of an arrow, first those that the fewest lines cross.
  * @param {Plot} plot
- * @param {string} text
+ * @param {number} width the text's
  * @param {Line} arrow
  * @param {Line[]} lines
  */
-function placesBeside({ labels }, text, arrow, lines) {
-  const width = labels.widthOf(text);
+function placesBeside({ labels }, width, arrow, lines) {
+  // The name of a level arrow stands above it, if need be above the number of a step too.
+  const lowerings = arrow[0][1] === arrow[1][1] ? [-5, -14] : [4];
 
   const places = NAME_PARTS.flatMap((part) => {
     const [x, y] = along(arrow, part);
-    return [x + 6, x - 6 - width].map((left) => {
-      /** @type {Point} */
-      const at = [left, y + 4];
+    const points = lowerings.flatMap((down) =>
+      [x + 6, x - 6 - width].map((left) => /** @type {Point} */ ([left, y + down])),
+    );
+    return points.map((at) => {
       const box = labels.boxOf(width, at);
       return { at, crossings: lines.filter((line) => crosses(line, box)).length };
     });

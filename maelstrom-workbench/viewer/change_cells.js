@@ -6,7 +6,8 @@ import { make } from "./dom.js";
 import { filter } from "./filter.js";
 import { clock, cut, plural } from "./format.js";
 import { messages } from "./messages.js";
-import { abridged, compact, shownValues } from "./shown_values.js";
+import { excerpt, matches } from "./query.js";
+import { abridged, compact, MAX_VALUE, shownValues } from "./shown_values.js";
 import { statusLabel } from "./statuses.js";
 
 /** @import { NodeEvent } from "./change_events.js" */
@@ -138,18 +139,38 @@ function changeLine(change) {
 }
 
 /**
- * Returns the first change, status or timer of a step that has a text, also if its cell has no room for that.
+ * Returns the first change, status or timer of a step that matches a search.
+ *
+ * A value matches in the form in which the page shows it. If a cell has no room for the part that matches, the line has that part.
  * @param {NodeEvent} event
- * @param {string} text in lower case
+ * @param {RegExp} query
  */
-export function lineWith({ timer, changes, status }, text) {
-  const has = (/** @type {string} */ it) => it.toLowerCase().includes(text);
-  const isFound = (/** @type {Difference} */ { path, before = "", after = "" }) =>
-    [before, after].flatMap((value) => [value, compact(value)]).some((value) => has(`${path}: ${value}`));
+export function lineWith({ timer, changes, status }, query) {
+  const isFound = (/** @type {string} */ text) => matches(text, query);
 
-  const change = changes.find(isFound);
-  return change ? changeLine(change).textContent : [status ?? "", timer].find(has);
+  for (const change of changes) {
+    const named = (/** @type {(string | undefined)[]} */ values) =>
+      values.flatMap((value) => (value === undefined ? [] : `${change.path}: ${value}`));
+    const values = [change.before, change.after];
+    const whole = named(values.map((value) => value && compact(value))).find(isFound);
+
+    // Abridging takes time, and a value whose text does not match has no match when it is abridged.
+    if (!whole && !named(values).some(isFound)) continue;
+    if (named(shownValues(change)).some(isFound)) return changeLine(change).textContent;
+    if (whole) return `${change.path}: ${excerpt(whole.slice(change.path.length + 2), query, MAX_VALUE)}`;
+  }
+  return [status ?? "", timer].find(isFound);
 }
+
+/**
+ * Whether a field of a state that is not hidden matches a search.
+ * @param {string} state
+ * @param {RegExp} query
+ */
+export const hasFieldWith = (state, query) =>
+  fieldsIn(state, []).some(
+    ([name, value]) => !filter.hiddenFields.has(name) && matches(`${name}: ${compact(value)}`, query),
+  );
 
 /**
  * Lists the messages that were still on their way to a node, the oldest first.

@@ -75,5 +75,9 @@ export function moveFocus(event) {
 
   event.preventDefault();
   setStop(next);
-  next.focus();
+
+  // Focusing alone scrolls only to a button that is wholly out of view. The text of a row that is too wide is at its left end.
+  const isTooWide = next.offsetWidth > by("changes").clientWidth;
+  next.focus({ preventScroll: true });
+  next.scrollIntoView({ block: "nearest", inline: isTooWide ? "start" : "nearest" });
 }

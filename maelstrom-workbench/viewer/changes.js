@@ -1,10 +1,10 @@
 // The table of changes, on which a failure opens: a column for each node, and a row for each step that changed something.
 
-import { finalLines, linesOf, lineWith, waitingLines } from "./change_cells.js";
+import { finalLines, hasFieldWith, linesOf, lineWith, waitingLines } from "./change_cells.js";
 import { allEvents, isSetUp, isVisible, shownEvents, withVisibleChanges } from "./change_events.js";
 import { buttons, goTo, keyOf, moveFocus, placeOf, setStop } from "./change_places.js";
 import { fieldOf } from "./differences.js";
-import { by, make, mark, prose } from "./dom.js";
+import { by, inputOf, make, mark, prose } from "./dom.js";
 import { filter } from "./filter.js";
 import { clock, cut, plural, withoutEscapes } from "./format.js";
 import { messages } from "./messages.js";
@@ -30,6 +30,8 @@ const MAX_FIELDS = 60;
  * @typedef {{ time: number, events: Map<string, NodeEvent>, text?: string, className?: string }} Row
  */
 
+/** @typedef {{ place: Place | undefined, unfolded: number[], maxRows: number }} SavedTable what a reload restores */
+
 /** Whether the report can have the table. The step debugger lists its own steps. */
 export const hasChanges = () => report.states.steps.length > 0 && !report.by_hand;
 
@@ -39,16 +41,17 @@ export class Changes {
     this.events = [];
     /** @type {string[]} Those that change in any step. */
     this.fields = [];
-    this.foldsRepeats = true;
+    /** @type {Partial<SavedTable>} */
+    const saved = history.state?.table ?? {};
     /** @type {Set<number>} The keys of the steps that the reader has unfolded. */
-    this.unfolded = new Set();
-    this.maxRows = ROWS_AT_ONCE;
+    this.unfolded = new Set(saved.unfolded);
+    this.maxRows = saved.maxRows ?? ROWS_AT_ONCE;
     this.isOpen = false;
     this.isStale = true;
     /** @type {Place | undefined} Where the reader has left the table. */
-    this.place = undefined;
-    /** The text that is searched, and the keys of the steps that have it. */
-    this.found = { text: "", keys: new Set() };
+    this.place = saved.place;
+    /** @type {{ query: RegExp | null, steps: { event: NodeEvent, line: string }[] }} The search, and the steps that match it. */
+    this.found = { query: null, steps: [] };
 
     /** @type {Map<string, string>} The last state of each node. */
     this.states = new Map(
@@ -60,6 +63,7 @@ export class Changes {
       this.isStale = true;
       if (this.isOpen) this.fill(placeOf());
     });
+    by("changes").addEventListener("scrollend", () => this.save());
     by("changes").addEventListener("keydown", moveFocus);
     by("changes").addEventListener("focusin", ({ target }) => target instanceof HTMLButtonElement && setStop(target));
   }
@@ -84,7 +88,16 @@ export class Changes {
 
     if (this.isStale) this.fill(this.place);
     else if (this.place) goTo(this.place);
-    if (isFirst) this.scrollToFailure();
+    if (isFirst && !this.place) this.scrollToFailure();
+  }
+
+  /** Saves the reader's place in the browser's history, where a reload finds it. */
+  save() {
+    if (!this.isOpen) return;
+
+    /** @type {SavedTable} */
+    const table = { place: placeOf(), unfolded: [...this.unfolded], maxRows: this.maxRows };
+    history.replaceState({ table }, "");
   }
 
   /** Notes the reader's place, which a hidden element does not keep. */
@@ -107,32 +120,34 @@ export class Changes {
   }
 
   /**
-   * Marks a text in the table. Returns the steps that have it in a change, a status or a timer.
-   * @param {string} text in lower case
+   * Finds the steps that match a search in a change, a status or a timer, and marks the matches in the table.
+   * @param {RegExp | null} query
    */
-  find(text) {
-    if (text) this.read();
-    const steps = (text ? this.events : []).filter(isVisible).flatMap((event) => {
-      const line = lineWith(withVisibleChanges(event), text);
+  find(query) {
+    if (!query && !this.found.query) return;
+    this.read();
+
+    const steps = this.events.filter(isVisible).flatMap((event) => {
+      const line = query && lineWith(withVisibleChanges(event), query);
       return line ? [{ event, line }] : [];
     });
-
-    this.found = { text, keys: new Set(steps.map(({ event }) => event.key)) };
+    this.found = { query, steps };
     this.markFound();
-    return steps;
   }
 
   /**
-   * Returns the nodes whose last states have a text, which may be in a field that never changes.
-   * @param {string} text in lower case
+   * Returns the nodes whose last states match a search, which may be in a field that never changes.
+   * @param {RegExp} query
    */
-  lastStatesWith(text) {
-    return this.nodes.filter((node) => this.states.get(node)?.toLowerCase().includes(text));
+  lastStatesWith(query) {
+    return this.nodes.filter(
+      (node) => !filter.hiddenNodes.has(node) && hasFieldWith(this.states.get(node) ?? "", query),
+    );
   }
 
   markFound() {
-    const { text, keys } = this.found;
-    for (const line of by("changes").querySelectorAll(".line, .fault, .phase, .failure")) mark(line, text);
+    const keys = new Set(this.found.steps.map(({ event }) => event.key));
+    for (const line of by("changes").querySelectorAll(".line, .fault, .phase, .failure")) mark(line, this.found.query);
 
     for (const button of buttons()) {
       const isFound = keyOf.get(button)?.steps.some((key) => keys.has(key));
@@ -179,9 +194,9 @@ export class Changes {
     }
 
     by("fold").addEventListener("change", () => {
-      this.foldsRepeats = !this.foldsRepeats;
+      filter.foldsRepeats = inputOf("fold").checked;
       this.unfolded.clear();
-      this.fill(placeOf());
+      filter.set(filter.hidden, filter.showsSetUp);
     });
   }
 
@@ -189,7 +204,7 @@ export class Changes {
   fill(place) {
     this.isStale = false;
     const nodes = this.nodes.filter((node) => !filter.hiddenNodes.has(node));
-    const { events, leftOut } = shownEvents(this.events, ({ key }) => this.foldsRepeats && !this.unfolded.has(key));
+    const { events, leftOut } = shownEvents(this.events, ({ key }) => filter.foldsRepeats && !this.unfolded.has(key));
     const rows = rowsOf(events);
 
     // The last rows are those up to the failure, however much follows it.
@@ -204,10 +219,14 @@ export class Changes {
     const parts = [make("thead", {}, head), make("tbody", {}, ...body), make("tfoot", {}, ...this.lastRows(nodes))];
     by("changes").replaceChildren(make("table", { style: `--columns: ${nodes.length}` }, ...parts));
     by("changes-note").textContent = noteOf(leftOut);
+    inputOf("fold").checked = filter.foldsRepeats;
 
     this.markFound();
     setStop(by("changes").querySelector("button.failing") ?? buttons().at(-1));
-    if (place) goTo(place);
+    if (!place) return;
+
+    goTo(place);
+    this.save();
   }
 
   /**

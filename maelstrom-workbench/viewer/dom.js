@@ -60,25 +60,24 @@ export function table(heads, rows) {
 }
 
 /**
- * Marks a text wherever an element has it, in place of earlier marks. It may span several elements.
+ * Marks the matches of a search in an element, in place of earlier marks. A match may span several elements.
  * @param {Element} element
- * @param {string} text in lower case
+ * @param {RegExp | null} query
  */
-export function mark(element, text) {
+export function mark(element, query) {
   for (const old of element.querySelectorAll("mark")) old.replaceWith(...old.childNodes);
-  const all = (element.textContent ?? "").toLowerCase();
-  if (!text || !all.includes(text)) return;
+  const hits = query ? [...(element.textContent ?? "").matchAll(query)].reverse() : [];
+  if (!hits.length) return;
 
   element.normalize();
   const walker = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
   const nodes = [];
   while (walker.nextNode()) nodes.push(/** @type {Text} */ (walker.currentNode));
 
-  const starts = [...all.matchAll(new RegExp(RegExp.escape(text), "g"))].map(({ index }) => index).reverse();
   let offset = 0;
   for (const node of nodes) {
     const { length } = node;
-    for (const start of starts) {
+    for (const { index: start, 0: text } of hits) {
       const [from, to] = [Math.max(start - offset, 0), Math.min(start + text.length - offset, length)];
       if (from >= to) continue;
 

@@ -22,6 +22,8 @@ export const filter = {
   hiddenFields: new Set(),
   /** @type {Set<string>} */
   hiddenNodes: new Set(),
+  /** Whether the table of changes folds repeated steps. */
+  foldsRepeats: true,
   /** 1 for each message of the set-up, such as `init`. */
   setUp: new Uint8Array(),
   showsSetUp: false,
@@ -43,8 +45,10 @@ export const filter = {
 
   /** Whether the set-up is all that happened, has failed, or is a step to the failure. */
   doesSetUpMatter() {
+    // In the step debugger, the `init` of a restarted node may just not have been delivered yet.
+    const isMissing = (/** @type {number} */ k) => (report.by_hand ? messages.isStopped(k) : !messages.isReceived(k));
     const isWrong = (/** @type {number} */ isSetUp, /** @type {number} */ k) =>
-      isSetUp && (!messages.isReceived(k) || messages.word("kind", k) === "error");
+      isSetUp && (isMissing(k) || messages.word("kind", k) === "error");
     const isStep = report.story.some(({ target }) => target.kind === "message" && this.setUp[messages.at(target.id)]);
 
     return !report.operations.length || isStep || this.setUp.some(isWrong);

@@ -8,14 +8,13 @@ import { Diagram } from "./diagram.js";
 import { by, inputOf, make, prose } from "./dom.js";
 import { filter } from "./filter.js";
 import { plain, plural, VERDICTS, withoutEscapes } from "./format.js";
-import { inspect } from "./inspector.js";
 import { lanes } from "./lanes.js";
 import { showLegend } from "./legend.js";
 import { logFiles } from "./logs.js";
 import { messages } from "./messages.js";
 import { Overview } from "./overview.js";
 import { load, report } from "./report.js";
-import { search } from "./search.js";
+import { followSearch } from "./search.js";
 import { selection, selectionOf } from "./selection.js";
 import { StateTable } from "./state_table.js";
 import { statuses } from "./statuses.js";
@@ -100,8 +99,18 @@ function showTab(changes) {
   if (isOnChanges) changes?.show();
 }
 
-/** @param {Changes | null} changes */
-function controls(changes) {
+/** Drops the second click of a double click if the first has opened another tab. It would hit whatever is now under the pointer. */
+function ignoreSecondClicks() {
+  let tab = selection.tab;
+  const onClick = (/** @type {MouseEvent} */ event) => {
+    if (event.detail <= 1) tab = selection.tab;
+    else if (tab !== selection.tab) event.stopPropagation();
+  };
+  addEventListener("click", onClick, { capture: true });
+}
+
+function controls() {
+  ignoreSecondClicks();
   for (const tab of tabs) tab.addEventListener("click", () => selection.open(tabName(tab)));
   by("tabs").addEventListener("keydown", (event) => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
@@ -121,20 +130,18 @@ function controls(changes) {
   by("whole").addEventListener("click", () => time.show(time.first, time.last));
   by("failure").hidden = !report.story.length;
   by("failure").addEventListener("click", () => {
-    selection.select(null);
+    selection.clear();
     showStory();
   });
-  inputOf("search").addEventListener("input", () => search(changes));
   addEventListener("keydown", (event) => {
     if (event.target instanceof HTMLInputElement && event.key !== "Escape") return;
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
     const step = numberedSteps()[Number(event.key) - 1];
     if (event.key === "Escape" && by("help").hasAttribute("open")) {
       if (by("help").contains(document.activeElement)) by("help").querySelector("summary")?.focus();
       by("help").removeAttribute("open");
     } else if (event.key === "Escape") {
-      inputOf("search").value = "";
-      changes?.find("");
-      selection.select(null);
+      selection.clear();
     } else if (event.key === "/") {
       event.preventDefault();
       inputOf("search").focus();
@@ -190,12 +197,13 @@ async function main() {
 
   new StateTable(diagram);
   new Overview();
-  controls(changes);
+  controls();
   for (const type of /** @type {("svg" | "png")[]} */ (["svg", "png"])) {
     by(`save-${type}`).addEventListener("click", () => plots[selection.tab]?.save(type));
   }
   const offerToSave = () => by("save").toggleAttribute("hidden", !plots[selection.tab]);
-  selection.listeners.push(() => showTab(changes), inspect, offerToSave);
+  selection.listeners.push(() => showTab(changes), offerToSave);
+  followSearch(changes);
   time.listeners.push(fillTable);
   if (!selection.restore()) {
     // Messages explain how a node went wrong, but not what is wrong with a cycle.

@@ -17,9 +17,11 @@ export const selection = {
   item: null,
   /** The open tab. */
   tab: "diagram",
+  /** The text in the search box. */
+  searched: "",
   /** @type {Set<number> | null} The messages that belong to the selection, or match the search. */
   related: null,
-  /** @type {(() => void)[]} Called when the item or the tab has changed. */
+  /** @type {(() => void)[]} Called when the item, the tab or the search has changed. */
   listeners: [],
   timer: 0,
 
@@ -36,7 +38,7 @@ export const selection = {
     const span = spanOf(item);
     if (span) time.reveal(...span);
     if (span && isFromTable && item.kind === "message") time.zoomTo(...span);
-    history.pushState(null, "", this.address());
+    this.push();
   },
 
   /** @param {string} tab */
@@ -44,7 +46,25 @@ export const selection = {
     this.leave();
     this.tab = tab;
     this.changed();
-    history.pushState(null, "", this.address());
+    this.push();
+  },
+
+  /**
+   * Shows the results for a text in place of the selected item. Typing adds no entry to the history.
+   * @param {string} text
+   */
+  search(text) {
+    this.searched = text;
+    this.set(null);
+    this.leave();
+  },
+
+  /** Ends the search, and selects nothing. */
+  clear() {
+    this.leave();
+    this.searched = "";
+    this.set(null);
+    this.push();
   },
 
   /** @param {Selected | null} item */
@@ -69,13 +89,20 @@ export const selection = {
     for (const name of filter.hidden) address.append("hide", name);
     for (const name of filter.hiddenFields) address.append("hide-field", name);
     for (const name of filter.hiddenNodes) address.append("hide-node", name);
+    if (!filter.foldsRepeats) address.set("repeats", "1");
+    if (this.searched) address.set("search", this.searched);
     if (this.item) address.set("select", JSON.stringify(this.item));
     return `#${address}`;
   },
 
   /** Keeps the present view in the history. */
   leave() {
-    history.replaceState(null, "", this.address());
+    history.replaceState(history.state, "", this.address());
+  },
+
+  /** Adds the present view to the history, unless it is the last one there. */
+  push() {
+    if (this.address() !== location.hash) history.pushState(history.state, "", this.address());
   },
 
   /** Restores the view of the address. Returns whether there is one. */
@@ -84,6 +111,8 @@ export const selection = {
     if (!address.has("from")) return false;
     filter.hiddenFields = new Set(address.getAll("hide-field"));
     filter.hiddenNodes = new Set(address.getAll("hide-node"));
+    filter.foldsRepeats = !address.has("repeats");
+    this.searched = address.get("search") ?? "";
     filter.set(address.getAll("hide"), address.has("set-up"));
     time.setEven(address.has("even"));
     this.tab = address.get("tab") ?? "diagram";
@@ -99,6 +128,8 @@ export const selection = {
   /** Keeps the address up to date, and follows the browser's back and forward. */
   watch() {
     addEventListener("popstate", () => this.restore());
+    // The filter also changes in the middle of `select` and `restore`, whose views are complete only afterwards.
+    filter.listeners.push(() => queueMicrotask(() => this.leave()));
     time.listeners.push(() => {
       clearTimeout(this.timer);
       this.timer = setTimeout(() => this.leave(), SETTLED);

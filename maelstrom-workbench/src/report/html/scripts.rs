@@ -56,6 +56,7 @@ const MODULES: &[Module] = modules![
     "order.js",
     "overview.js",
     "plot.js",
+    "query.js",
     "report.js",
     "runs.js",
     "search.js",

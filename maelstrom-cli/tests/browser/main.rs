@@ -14,10 +14,12 @@ mod generated;
 mod hostile;
 mod listing;
 mod logs;
+mod own_messages;
 mod page;
 mod pictures;
 mod reading;
 mod reports;
+mod searching;
 mod selecting;
 mod steps;
 mod story;
@@ -40,11 +42,18 @@ fn main() {
     if env::args().nth(1).is_some_and(|argument| argument == "--node") {
         return maelstrom::run::<steps::Local>().unwrap();
     }
+    if let [_, flag, seed, name] = &env::args().collect::<Vec<_>>()[..]
+        && flag == "--debug"
+    {
+        return generated::debug(seed.parse().unwrap(), name.clone());
+    }
+
     // The longest ones come first, since several run at the same time.
     let tests = tests![
         generated::whole_runs_are_told_truly,
         generated::shrunk_runs_are_told_truly,
         generated::traces_are_told_truly,
+        generated::lost_values_stale_reads_and_panics_are_counted_and_followed,
         views::a_live_run_keeps_its_view_when_it_reloads,
         story::simulated_failures_open_with_all_steps_in_view,
         story::failures_of_programs_and_histories_open_with_all_steps_in_view,
@@ -68,6 +77,15 @@ fn main() {
         table_controls::the_search_marks_a_value_and_a_click_unfolds_it,
         table_controls::a_click_selects_the_message_of_its_cell,
         table_controls::the_help_fits_and_saves_only_drawings,
+        table_controls::a_double_click_selects_once_and_the_browser_keeps_its_keys,
+        table_controls::the_arrow_keys_keep_the_focus_in_view_in_a_narrow_window,
+        searching::a_number_is_found_only_whole_and_where_it_is_shown,
+        searching::any_number_is_found_only_whole,
+        searching::results_survive_back_a_tab_and_a_reload_and_follow_what_is_hidden,
+        searching::a_reload_keeps_the_place_in_the_table,
+        searching::a_change_within_a_large_state_is_found,
+        searching::the_anomaly_tab_keeps_the_results_and_its_cycle,
+        own_messages::a_selected_message_to_its_sender_is_named_above_its_lane,
         logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
         logs::no_story_pushes_the_end_of_a_log_out_of_view,
         logs::a_report_that_is_made_again_links_only_logs_below_it,
@@ -101,7 +119,7 @@ fn main() {
         hostile::large_and_deeply_nested_values_are_shown,
         listing::runs_are_listed_filtered_sorted_and_opened,
         steps::a_cluster_is_driven_by_hand_back_and_on_another_path,
-        steps::a_failing_simulation_opens_at_its_last_good_step,
+        steps::a_failing_program_opens_before_its_last_operation,
     ];
     webdriver::run(&tests);
 }

@@ -196,9 +196,19 @@ pub(crate) fn a_search_finds_types_fields_nodes_and_logs(driver: &Driver) {
         page.run("document.activeElement.blur();", &json!([]));
         page.act(Action::Type(&format!("/{text}")));
         let text = text.trim().to_lowercase();
-        let has = |it: &str| it.to_lowercase().contains(&text);
+        let has = |it: &str| match text.parse::<u64>() {
+            Ok(_) => {
+                it.split(|letter: char| !letter.is_alphanumeric() && letter != '.').any(|word| word == text)
+            }
+            Err(_) => it.to_lowercase().contains(&text),
+        };
         let columns = [&messages.kind, &messages.text, &messages.src, &messages.dest];
+        // The set-up is folded away.
+        let is_shown = |k: &usize| {
+            !["init", "topology"].iter().any(|it| messages.words[messages.kind[*k]].starts_with(it))
+        };
         let found = (0..messages.len())
+            .filter(is_shown)
             .filter(|k| columns.iter().any(|column| has(&messages.words[column[*k]])))
             .count();
         let operations = data.operations.iter().filter(|it| {

@@ -33,7 +33,7 @@ impl Local {
 }
 
 /// The program, until the test ends.
-struct Steps(Child);
+pub(crate) struct Steps(pub(crate) Child);
 
 impl Drop for Steps {
     fn drop(&mut self) {
@@ -88,7 +88,7 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
     begin("read", "n0");
     wait_for_steps(2);
     assert_eq!(text("#verdict"), "✓ valid");
-    assert_eq!(text("#by-hand > ul"), "2 steps, up to client → n1: read");
+    assert_eq!(text("#choices > ul"), "2 steps, up to client → n1: read");
     for (name, node) in [("steps.txt", "n1"), ("steps-2.txt", "n0")] {
         let saved = fs::read_to_string(sandbox.path().join(name)).unwrap();
         assert_eq!(
@@ -101,7 +101,7 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
     assert!(complaints(&browser).is_empty(), "{:?}", complaints(&browser));
 }
 
-pub(crate) fn a_failing_simulation_opens_at_its_last_good_step(driver: &Driver) {
+pub(crate) fn a_failing_program_opens_before_its_last_operation(driver: &Driver) {
     let sandbox = sandbox!();
     let mut command = Command::new(env!("CARGO_BIN_EXE_maelstrom-workbench"));
     command.current_dir(sandbox.path()).env("MAELSTROM_STEP", "1").args([
@@ -119,7 +119,11 @@ pub(crate) fn a_failing_simulation_opens_at_its_last_good_step(driver: &Driver) 
     browser.go(&address).unwrap();
     browser.wait_for("document.body?.dataset.ready === 'yes'").unwrap();
     let script = "return [by('verdict').textContent, by('cause').textContent.split(':')[0],
-        report.operations.length];";
+        report.operations.map((it) => it.outcome)];";
     let shown = browser.run(&with_imports(script), &json!([]));
-    assert_eq!(shown.unwrap(), json!(["no failure yet", "The test's run went on to fail", 1]));
+    assert_eq!(shown.unwrap(), json!(["no failure yet", "The test's run went on to fail", ["info"]]));
+
+    // The next step of the test's run has the focus.
+    browser.act(&[Action::Press(Key::Enter)]).unwrap();
+    browser.wait_for("document.getElementById('verdict')?.textContent === '✕ invalid'").unwrap();
 }

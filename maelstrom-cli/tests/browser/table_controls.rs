@@ -15,7 +15,7 @@ const FOCUS: &str =
     "[document.activeElement.textContent, Math.round(document.activeElement.getBoundingClientRect().top)]";
 
 /// Two nodes count, but for every tenth step, in which they change another field.
-fn counting() -> ReportData {
+pub(crate) fn counting() -> ReportData {
     let state = |step: u64| format!("Node {{ ticks: {}, keys: {{{}: 0}} }}", step - step / 10, step / 10);
     ReportData { faults: Vec::new(), ..with_states(2, (0..400).map(state).collect()) }
 }
@@ -78,6 +78,49 @@ pub(crate) fn a_click_selects_the_message_of_its_cell(driver: &Driver) {
     let id: u64 = page.get("selection.item.kind === 'message' && selection.item.id");
     let messages = &page.data.messages;
     assert_eq!(messages.words[messages.kind[messages.id.binary_search(&id).unwrap()]], "read");
+}
+
+pub(crate) fn a_double_click_selects_once_and_the_browser_keeps_its_keys(driver: &Driver) {
+    // The failing read takes long enough for its two times to differ.
+    let mut data = fixtures::SHRUNK.clone();
+    let failing = data.operations.iter_mut().find(|it| Some(&it.index) == data.evidence.last()).unwrap();
+    failing.completed = failing.completed.map(|time| time + 5_000);
+    data.story.last_mut().unwrap().time += 5_000;
+
+    let page = Page::open_as_it_is(driver, &data);
+    let press_2 = "document.body.dispatchEvent(new KeyboardEvent('keydown', { key: '2', bubbles: true, ctrlKey: arguments[0] }));";
+    page.run(press_2, &json!([true]));
+    assert!(page.get::<bool>("selection.item === null"));
+
+    page.act(Action::DoubleClick("#changes .failing", (0, 0)));
+    assert_eq!(page.get::<[String; 2]>("[selection.tab, selection.item.kind]"), ["diagram", "message"]);
+    page.run("history.back();", &json!([]));
+    page.wait_for("selection.tab === 'changes'");
+
+    // The failing operation has the time of its beginning, as the other steps have, and that of its result.
+    let times: Vec<String> =
+        page.get("[...document.querySelectorAll('.story .when')].map((it) => it.textContent)");
+    let (last, earlier) = times.split_last().unwrap();
+    assert!(last.starts_with(" from ") && earlier.iter().all(|time| time.starts_with(" at ")), "{times:?}");
+
+    page.run(press_2, &json!([false]));
+    assert!(page.get::<bool>("selection.item !== null"));
+}
+
+pub(crate) fn the_arrow_keys_keep_the_focus_in_view_in_a_narrow_window(driver: &Driver) {
+    let data = with_states(4, (0..3).map(|step| format!("Node {{ ticks: {step} }}")).collect());
+    let page = Page::open_as_it_is(driver, &data);
+    page.browser.resize(420, 700).unwrap();
+    page.run("[...by('changes').querySelectorAll('.step')].at(-1).focus();", &json!([]));
+
+    let is_in_view =
+        "((box, frame) => box.left >= frame.left - 1 && box.top >= 0 && box.bottom <= innerHeight + 1
+        && (box.right <= frame.right + 1 || box.width > frame.width - 20))(
+        document.activeElement.getBoundingClientRect(), by('changes').getBoundingClientRect())";
+    for press in 0..6 {
+        page.act(Action::Press(Key::Up));
+        assert!(page.get::<bool>(is_in_view), "{press}");
+    }
 }
 
 pub(crate) fn the_help_fits_and_saves_only_drawings(driver: &Driver) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::{Context, Durable, Handle, Result};
+use maelstrom::{Context, Durable, Handle, Node, Result};
 use maelstrom_workbench::{
     __private::{Telling, run_with_details},
     Bounds, Run, Simulation,
@@ -75,9 +75,36 @@ pub(super) fn status_at(count: u64) -> String {
 
 pub(super) struct Failure {
     pub(super) name: String,
-    pub(super) run: Run,
+    /// Words that the text of this failure has, and that of no other.
+    pub(super) words: &'static str,
+    pub(super) run: Box<dyn Fn() -> Run>,
+    /// Runs the failing test, as a user does.
+    pub(super) assert_valid: Box<dyn Fn()>,
     /// How the terminal tells it, unless it is a trace.
     pub(super) telling: Option<Telling>,
+    /// Whether it is a failure of the time itself, which the steps of the debugger don't have.
+    pub(super) needs_time: bool,
+}
+
+impl Failure {
+    /// The whole run of a seed.
+    pub(super) fn of_seed<N: Node>(
+        name: String,
+        words: &'static str,
+        test: Simulation<N>,
+        seed: u64,
+    ) -> Self {
+        let again = test.clone().seeds(seed..seed + 1);
+
+        Self {
+            name,
+            words,
+            run: Box::new(move || run_with_details(&test, seed).unwrap()),
+            assert_valid: Box::new(move || again.run().assert_valid()),
+            telling: Some(Telling::Excerpt),
+            needs_time: false,
+        }
+    }
 }
 
 fn cluster() -> Simulation<Tally<0>> {
@@ -111,7 +138,9 @@ pub(super) fn whole_runs(seed: u64) -> impl Iterator<Item = Failure> {
             .nemeses(faults.into_iter().map(|fault| fault.interval(Duration::from_millis(500))))
             .always_in_cluster("it is early", |cluster| cluster.time() < Duration::from_secs(3));
 
-        Failure { name, run: run_with_details(&test, seed).unwrap(), telling: Some(Telling::Excerpt) }
+        // Shrinking would leave none of their faults.
+        let test = test.diagnosis_time(Duration::ZERO);
+        Failure { needs_time: true, ..Failure::of_seed(name, "it is early", test, seed) }
     })
 }
 
@@ -121,23 +150,35 @@ pub(super) fn shrunk_runs(seed: u64) -> impl Iterator<Item = Failure> {
     let fresh = || timed(cluster()).always("nothing stale", |nodes| nodes.iter().all(|node| node.stale == 0));
     let in_step = timed(cluster()).latency(Duration::ZERO).ordered_links();
     let in_step = in_step.always("in step", |nodes| nodes[1].last + 4 > *nodes[0].stored);
+    let agreeing = timed(cluster()).recovery_time(Duration::from_secs(1));
+    let agreeing =
+        agreeing.eventually("all agree", |nodes| nodes.iter().all(|node| node.count == nodes[0].count));
     let cases = [
-        (gapless(), Nemesis::loss()),
-        (gapless(), Nemesis::reordering()),
-        (fresh(), Nemesis::duplication()),
-        (fresh(), Nemesis::reordering()),
-        (gapless(), Nemesis::partitions()),
-        (in_step, Nemesis::holds()),
-        (timed(Simulation::new(UniqueIds).nodes(3)), Nemesis::kills()),
+        ("no gaps", gapless(), Nemesis::loss()),
+        ("no gaps", gapless(), Nemesis::reordering()),
+        ("nothing stale", fresh(), Nemesis::duplication()),
+        ("nothing stale", fresh(), Nemesis::reordering()),
+        ("no gaps", gapless(), Nemesis::partitions()),
+        ("in step", in_step, Nemesis::holds()),
+        ("was given to", timed(Simulation::new(UniqueIds).nodes(3)), Nemesis::kills()),
+        ("all agree", agreeing.clone(), Nemesis::kills()),
+        ("all agree", agreeing, Nemesis::loss()),
     ];
 
-    cases.into_iter().map(move |(test, fault)| {
-        let name = format!("seed {seed} with {:?}, shrunk", fault.kind());
-        let test = test.survives([fault]).journal();
+    cases.into_iter().map(move |(words, test, fault)| {
+        let name = format!("seed {seed} of {words} with {:?}, shrunk", fault.kind());
         let first = 1_000 * seed;
+        let test = test.survives([fault]).journal().seeds(first..first + 1);
+        let again = test.clone();
 
-        let shrunk = test.seeds(first..first + 1).find(200).shrink().unwrap();
-        Failure { name, run: shrunk.run, telling: Some(Telling::Shrunk) }
+        Failure {
+            name,
+            words,
+            run: Box::new(move || test.find(200).shrink().unwrap().run),
+            assert_valid: Box::new(move || again.find(200).assert_valid()),
+            telling: Some(Telling::Shrunk),
+            needs_time: false,
+        }
     })
 }
 
@@ -170,9 +211,20 @@ pub(super) fn traces() -> impl Iterator<Item = Failure> {
         ),
     ];
 
-    cases.into_iter().map(|(name, test, bounds)| Failure {
-        name: format!("a trace with {name}"),
-        run: test.every_order(bounds).failure.unwrap().run,
-        telling: None,
+    cases.into_iter().map(|(name, test, bounds)| {
+        let again = test.clone();
+
+        Failure {
+            name: format!("a trace with {name}"),
+            words: match name {
+                "an id twice" => "was given to",
+                "timers" => "young",
+                _ => "the first three agree",
+            },
+            run: Box::new(move || test.every_order(bounds).failure.unwrap().run),
+            assert_valid: Box::new(move || again.every_order(bounds).assert_valid()),
+            telling: None,
+            needs_time: false,
+        }
     })
 }

@@ -43,6 +43,7 @@ fn check_line(record: &Record<'_>, times: &Times, line: &str, seen: &mut Seen) {
             check_operation(record, times, text);
             "operation line"
         } else if text.contains('`') && text.contains(" from ") {
+            seen.extend(text.ends_with('}').then_some("body"));
             check_fate(record, times, text)
         } else if text.contains(" → ") {
             check_message(record, times, text);
@@ -148,20 +149,35 @@ fn check_message(record: &Record<'_>, times: &Times, text: &str) {
     );
 }
 
-/// `` `share` from n0 to n1 was dropped ``. Returns its sort.
+/// `` `share` from n0 to n1 was dropped: {"number":1} ``. Returns its sort.
 fn check_fate(record: &Record<'_>, times: &Times, text: &str) -> &'static str {
-    let words: Vec<&str> = text.trim_start_matches("a copy of ").splitn(6, ' ').collect();
+    let (sentence, body) = text.split_once(": ").unwrap_or((text, "{}"));
+    let body: serde_json::Map<String, Value> = serde_json::from_str(body).unwrap();
+    let words: Vec<&str> = sentence.trim_start_matches("a copy of ").splitn(6, ' ').collect();
     let [kind, "from", src, _, dest, fate] = words[..] else { panic!("unknown: {text}") };
     let failure = record.run.problems.first().map_or(i64::MAX, |problem| record.time(problem.time));
 
     let check = |sort, is_true: &dyn Fn(&Message) -> bool| {
-        let mut on_link = record.messages.values().filter(|it| it.src == src && it.dest == dest);
+        let mut on_link =
+            record.messages.values().filter(|it| it.src == src && it.dest == dest && it.fields == body);
         assert!(on_link.any(|it| it.kind == kind.trim_matches('`') && is_true(it)), "{text} at {times:?}");
         sort
     };
 
     if fate == "was dropped" {
         check("drop line", &|it| it.has_end(EventKind::Lost, times))
+    } else if fate == "was stopped by the partition" {
+        check("stopped line", &|it| it.has_end(EventKind::Partitioned, times))
+    } else if fate == "found its receiver down" {
+        check("stopped line", &|it| it.has_end(EventKind::ReceiverDown, times))
+    } else if fate == "arrived again" {
+        check("copy line", &|it| it.ends.iter().skip(1).any(|(_, time)| times.contains(time)))
+    } else if fate == "was overtaken by a later message" {
+        let mut others = record.messages.values().filter(|it| it.src == src && it.dest == dest);
+        let later = others.rfind(|it| it.has_end(EventKind::Receive, times)).unwrap();
+        check("overtaken line", &|it| {
+            it.sent <= later.sent && it.ends.iter().all(|(_, time)| time >= times.start())
+        })
     } else if fate == "was sent, and had not arrived by the failure" {
         check("absence line", &|it| {
             times.contains(&it.sent) && it.ends.iter().all(|(_, time)| *time > failure)

@@ -218,6 +218,11 @@ impl Browser<'_> {
         self.post("url", &json!({"url": address})).map(drop)
     }
 
+    /// Loads the page again, and returns when it is loaded.
+    pub fn reload(&self) -> Result<()> {
+        self.post("refresh", &json!({})).map(drop)
+    }
+
     /// Opens a file.
     pub fn go_to_file(&self, path: &Path) -> Result<()> {
         self.go(&format!("file://{}", path.display()))

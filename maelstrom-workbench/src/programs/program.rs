@@ -8,19 +8,21 @@ use std::{
     path::{Path, PathBuf},
     process::Stdio,
     sync::Arc,
+    time::Duration,
 };
 
 use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
 use crate::{
     base::signals::is_interrupted,
     diagnosis::{Diagnosis, repeat::FirstRun},
-    harness::{checker::Options, workload::Workload},
+    harness::{checker::Options, record::Run, workload::Workload},
     model_check::{
         self, Bounds, Exploration, Oracle, Plan, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, FailingSimulation, replay_or_debug},
         trace::{Origin, Trace},
     },
     programs::process::Programs,
+    report::findings::TurningPoint,
     timed::{
         backend::SimulatedBackend,
         config::{ClusterOptions, Variation},
@@ -171,6 +173,33 @@ impl Program {
     /// failure, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
     ///
     /// # Errors
+    /// If the program can't be started.
+    pub fn open_by_hand(
+        &self,
+        run: &Run,
+        turning_point: Option<&TurningPoint>,
+        folder: &Path,
+    ) -> io::Result<()> {
+        if !debugger::is_requested() {
+            return Ok(());
+        }
+
+        let leave = |until| {
+            let trace = trace_leaving(run.seed, until);
+            self.setup_after_prefix(&trace, &mut Transcriber::default()).map(|setup| (setup, trace))
+        };
+        let (debugger, trace) = match debugger::time_of_saved_steps(run, turning_point) {
+            Some(until) => {
+                leave(until).map(|(setup, trace)| (ByHand::new(setup).before_failure_of(run), trace))?
+            }
+            None => debugger::open_before_failure(run.clone(), false, turning_point, leave)?,
+        };
+        debugger.open(&trace, Some(folder))
+    }
+
+    /// Like [`open_by_hand`](Self::open_by_hand), and prefers the shrunk run of a diagnosis.
+    ///
+    /// # Errors
     /// If the program can't be started, if the steps differ, or if saved steps are for other nodes.
     #[doc(hidden)]
     pub fn open_diagnosed(
@@ -183,20 +212,10 @@ impl Program {
             return Ok(());
         }
 
-        let trace_leaving = |until| {
-            Trace::starting_at(Some(Origin::TimedRun {
-                seed: first.run.seed,
-                strategy: PLAIN,
-                until,
-                has_own_clients: false,
-                fits_faults: false,
-                kills_take_turns: false,
-            }))
-        };
         let simulation = FailingSimulation {
             first,
             diagnosis,
-            trace_leaving: &trace_leaving,
+            trace_leaving: &|until| trace_leaving(first.run.seed, until),
             setup: &|trace, transcriber| self.setup_after_prefix(trace, transcriber),
         };
 
@@ -254,4 +273,16 @@ impl Program {
             ..Setup::of_workload(test, start, bounds, origins)
         }
     }
+}
+
+/// Returns a trace without steps that continues the run of a seed from a time.
+fn trace_leaving(seed: u64, until: Duration) -> Trace {
+    Trace::starting_at(Some(Origin::TimedRun {
+        seed,
+        strategy: PLAIN,
+        until,
+        has_own_clients: false,
+        fits_faults: false,
+        kills_take_turns: false,
+    }))
 }

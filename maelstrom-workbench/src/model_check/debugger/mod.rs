@@ -16,6 +16,8 @@ mod test_run;
 mod timed_steps;
 mod tree;
 
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) use self::opening::{open_before_failure, time_of_saved_steps};
 pub use self::session::ByHand;
 pub(crate) use self::{
     opening::{FailingSimulation, replay_or_debug},

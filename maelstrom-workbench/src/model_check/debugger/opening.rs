@@ -13,11 +13,12 @@ use crate::{
         Diagnosis, Journal,
         repeat::{Divergence, FirstRun, RerunError},
     },
-    harness::panics,
+    harness::{panics, record::Run},
     model_check::{
         self, Bounds, Exploration, Setup,
         trace::{Origin, ShrunkRun, Trace},
     },
+    report::findings::TurningPoint,
     timed::transcript::Transcriber,
 };
 
@@ -68,7 +69,7 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
         Ok((ByHand::new(setup).before_failure_of(first.run), trace))
     }
 
-    /// Opens a run at the first of its [`opening_times`] from which the debugger's own steps reach the same failure.
+    /// Opens a run before its failure. Each rerun is compared with that run.
     fn open(&self, failing: &FirstRun<'_>, shrunk: Option<&ShrunkRun>) -> Result<(ByHand, Trace), E> {
         let explain = |divergence: Divergence| match shrunk {
             Some(_) => divergence.of_shrunk_run(),
@@ -82,27 +83,42 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
         };
 
         let turning_point = self.diagnosis.turning_point.as_ref().filter(|_| shrunk.is_none());
-        let mut earliest = None;
-
-        for until in opening_times(&run, shrunk.is_some(), turning_point) {
+        open_before_failure(run, shrunk.is_some(), turning_point, |until| {
             let mut trace = (self.trace_leaving)(until);
             trace.settings.shrunk = shrunk.cloned();
 
             let setup = failing.repeat_beginning(|transcriber| (self.setup)(&trace, transcriber));
-            let mut debugger = ByHand::new(setup.map_err(explain)??).before_failure_of(&run);
-            debugger.restart_with(&trace);
-
-            debugger.test_run = panics::without_messages(|| debugger.steps_to_failure(&run, until));
-            if debugger.test_run.is_some() {
-                return Ok((debugger, trace));
-            }
-            earliest.get_or_insert((debugger, trace));
-        }
-
-        let (mut debugger, trace) = earliest.expect("every run has an opening time");
-        debugger.test_run = Some(TestRun::Timed(Box::new(run)));
-        Ok((debugger, trace))
+            Ok((setup.map_err(explain)??, trace))
+        })
     }
+}
+
+/// Opens a run at the first of its [`opening_times`] from which the debugger's own steps reach the same failure.
+///
+/// `leave` repeats the run up to a time, and returns the setup and the trace that continue it.
+pub(crate) fn open_before_failure<E>(
+    run: Run,
+    is_shrunk: bool,
+    turning_point: Option<&TurningPoint>,
+    leave: impl Fn(Duration) -> Result<(Setup, Trace), E>,
+) -> Result<(ByHand, Trace), E> {
+    let mut earliest = None;
+
+    for until in opening_times(&run, is_shrunk, turning_point) {
+        let (setup, trace) = leave(until)?;
+        let mut debugger = ByHand::new(setup).before_failure_of(&run);
+        debugger.restart_with(&trace);
+
+        debugger.test_run = panics::without_messages(|| debugger.steps_to_failure(&run, until));
+        if debugger.test_run.is_some() {
+            return Ok((debugger, trace));
+        }
+        earliest.get_or_insert((debugger, trace));
+    }
+
+    let (mut debugger, trace) = earliest.expect("every run has an opening time");
+    debugger.test_run = Some(TestRun::Timed(Box::new(run)));
+    Ok((debugger, trace))
 }
 
 /// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not
@@ -126,4 +142,13 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
         by_hand.open(&trace, None);
     }
     replayed.result
+}
+
+/// Returns the time at which a run has to be left for the saved steps that the environment names, if it names any.
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) fn time_of_saved_steps(run: &Run, turning_point: Option<&TurningPoint>) -> Option<Duration> {
+    match read_trace(&requested_file()?).ok().and_then(|trace| trace.origin) {
+        Some(Origin::TimedRun { until, .. }) => Some(until),
+        _ => Some(time_of_steps_without_origin(run, turning_point)),
+    }
 }

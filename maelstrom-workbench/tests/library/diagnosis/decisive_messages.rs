@@ -160,5 +160,10 @@ fn a_message_that_a_fault_has_hit_has_all_its_fields() {
         assert!(lines.contains(&"x".repeat(300)) && lines.len() < 2_000, "{failure}");
         lines.replace("xx", "").replace("x…", "…")
     });
-    expect![[r#""#]].assert_eq(&told.join("\n"));
+    expect![[r#"
+        `update` from n0 to n1 was dropped: {"comment":"…,"number":1}
+        a copy of `update` from n0 reached n1 6.5 ms late: {"comment":"…,"number":1}
+        `update` from n0 to n1 was overtaken by a later message: {"comment":"…,"number":4}
+        `update` from n0 to n1 was stopped by the partition: {"comment":"…,"number":1}"#]]
+    .assert_eq(&told.join("\n"));
 }

@@ -97,18 +97,21 @@ pub(crate) fn windows<'f, T: Copy>(
     steps: impl IntoIterator<Item = (T, &'f Fault)>,
 ) -> Vec<(&'f Fault, T, Option<T>)> {
     let mut windows: Vec<(&Fault, T, Option<T>)> = Vec::new();
+    // The positions of the windows that have not ended.
+    let mut open = Vec::new();
 
     for (at, step) in steps {
         let Fault::End(kind) = step else {
+            open.extend(step.is_beginning().then_some(windows.len()));
             windows.push((step, at, None));
             continue;
         };
 
-        for (earlier, _, end) in &mut windows {
-            if earlier.is_beginning() && earlier.kind() == *kind {
-                end.get_or_insert(at);
-            }
-        }
+        open.retain(|&position: &usize| {
+            let (beginning, _, end) = &mut windows[position];
+            *end = (beginning.kind() == *kind).then_some(at);
+            end.is_none()
+        });
     }
     windows
 }

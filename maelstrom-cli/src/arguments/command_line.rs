@@ -79,7 +79,7 @@ fn flags_of_run(plan: &Plan) -> Flags {
         Source::Search => flags.set("--nemesis", faults_of_found(plan)),
         Source::Reaction { given, survives, strategy } => {
             cluster = given;
-            flags.set("--strategy", *strategy);
+            flags.set("--strategy", strategy.as_str());
             flags.set("--survives", survives.as_str());
             flags.set("--max-delay", cluster.max_delay.map(|delay| delay.as_millis().to_string()));
         }

@@ -74,7 +74,7 @@ pub(super) enum Source {
     Search,
     /// A strategy of such a search that reacts to the run, or whose holds spare recoveries. No option stands for that, but a search with the `given` options
     /// makes the same run.
-    Reaction { given: Box<ClusterOptions>, survives: String, strategy: &'static str },
+    Reaction { given: Box<ClusterOptions>, survives: String, strategy: String },
     /// Shrinking, which chose the nodes, the clients and the schedule in this file.
     Shrinking { schedule: PathBuf },
 }

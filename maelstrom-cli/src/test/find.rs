@@ -34,7 +34,7 @@ pub(super) struct SearchOptions {
     #[arg(long, value_name = "F1,F2", requires = "find", help_heading = help::SEARCH)]
     pub(super) survives: Option<String>,
 
-    /// Longest delay that --find adds to a message, in ms; 0 for none [default: 20000]
+    /// Longest delay that --find adds to a message, in ms; 0 for none [default: 20000 times the time scale]
     #[arg(long, value_name = "MS", requires = "find", help_heading = help::SEARCH)]
     pub(super) max_delay: Option<u32>,
 
@@ -61,7 +61,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
         runs,
         time_limit: options.search_time.map(Duration::from_secs),
         survives: plan.add_faults("--survives", options.survives.as_deref())?,
-        is_exploring: false,
+        ..Search::default()
     };
 
     plan.check_faults(if options.survives.is_some() { "--nemesis and --survives" } else { "--nemesis" })?;

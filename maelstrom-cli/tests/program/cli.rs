@@ -382,7 +382,7 @@ fn a_search_stops_at_the_first_failure_and_stores_it() {
         outcome.stdout.lines().collect::<Vec<_>>(),
         [
             "no failure in 5 runs",
-            "  runs by strategy: 3 plain, 1 swarm, 1 after-ack, 0 late-message, 0 lone-writes, 0 priorities",
+            "  runs by strategy: 1 plain, 1 swarm, 1 after-ack, 1 late-message, 0 lone-writes, 1 priorities",
             "  between them: 7 short runs (5 stragglers, 2 time-scales)",
             "  not used: late-copies, for lack of nodes that survive duplication",
             "  not used: new-leader, for lack of three nodes",

@@ -70,7 +70,7 @@ fn a_search_without_delays_makes_no_late_copies() {
     let searched = sandbox.run(&format!("{test} --max-delay 0 --find 6"));
 
     assert_eq!(searched.status, 0, "{}{}", searched.stdout, searched.stderr);
-    assert!(searched.stdout.contains("runs by strategy: 4 plain, 2 swarm\n"), "{}", searched.stdout);
+    assert!(searched.stdout.contains("runs by strategy: 2 plain, 4 swarm\n"), "{}", searched.stdout);
 }
 
 #[test]

@@ -8,7 +8,6 @@ use std::{
     path::{Path, PathBuf},
     process::Stdio,
     sync::Arc,
-    time::Duration,
 };
 
 use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
@@ -19,14 +18,13 @@ use crate::{
     model_check::{
         self, Bounds, Exploration, Oracle, Plan, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, FailingSimulation, replay_or_debug},
-        trace::{Origin, Trace},
+        trace::{Origin, ScheduledRun, Trace},
     },
     programs::process::Programs,
     report::findings::TurningPoint,
     timed::{
         backend::SimulatedBackend,
         config::{ClusterOptions, Variation},
-        strategy::PLAIN,
         transcript::Transcriber,
     },
 };
@@ -185,7 +183,11 @@ impl Program {
         }
 
         let leave = |until| {
-            let trace = trace_leaving(run.seed, until);
+            let trace = Trace::leaving(
+                ScheduledRun::of(run, self.test.config.time_limit, until, false),
+                until,
+                false,
+            );
             self.setup_after_prefix(&trace, &mut Transcriber::default()).map(|setup| (setup, trace))
         };
         let (debugger, trace) = match debugger::time_of_saved_steps(run, turning_point) {
@@ -215,7 +217,7 @@ impl Program {
         let simulation = FailingSimulation {
             first,
             diagnosis,
-            trace_leaving: &|until| trace_leaving(first.run.seed, until),
+            has_own_clients: false,
             setup: &|trace, transcriber| self.setup_after_prefix(trace, transcriber),
         };
 
@@ -230,7 +232,8 @@ impl Program {
         };
 
         let own = &self.test.config;
-        let config = trace.settings.shrunk.as_ref().map_or_else(|| own.clone(), |shrunk| shrunk.config(own));
+        let config =
+            trace.settings.scheduled.as_ref().map_or_else(|| own.clone(), |scheduled| scheduled.config(own));
         if let Some(node) = config.nodes.iter().find(|node| !own.nodes.contains(node)) {
             return Err(io::Error::other(format!(
                 "its steps are for the node {node}, which this test lacks"
@@ -273,16 +276,4 @@ impl Program {
             ..Setup::of_workload(test, start, bounds, origins)
         }
     }
-}
-
-/// Returns a trace without steps that continues the run of a seed from a time.
-fn trace_leaving(seed: u64, until: Duration) -> Trace {
-    Trace::starting_at(Some(Origin::TimedRun {
-        seed,
-        strategy: PLAIN,
-        until,
-        has_own_clients: false,
-        fits_faults: false,
-        kills_take_turns: false,
-    }))
 }

@@ -37,7 +37,7 @@ use crate::{
         backend::Scenario,
         config::ClusterOptions,
         search::Search,
-        strategy::{Named, PLAIN},
+        strategy::{PLAIN, StrategySpec},
     },
 };
 
@@ -67,8 +67,8 @@ pub(super) struct TestDefinition {
     pub(super) clients_per_node: Option<usize>,
     pub(super) seeds: Range<u64>,
     pub(super) search: Search,
-    /// The strategy of the search that its runs are of.
-    pub(super) strategy: &'static Named,
+    /// The strategy that makes its runs, with the time scale and the branch points that a search has chosen.
+    pub(super) spec: StrategySpec,
     /// The time for the diagnosis of a failure, if not the default.
     pub(super) diagnosis_time: Option<Duration>,
     pub(super) check_determinism: bool,
@@ -117,7 +117,7 @@ impl TestDefinition {
             clients_per_node: Some(1),
             seeds: 0..1,
             search: Search::default(),
-            strategy: PLAIN,
+            spec: PLAIN.into(),
             diagnosis_time: None,
             check_determinism: false,
             checks_restarts: false,

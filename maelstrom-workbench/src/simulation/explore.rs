@@ -57,7 +57,7 @@ impl<N: Node> Simulation<N> {
 impl TestDefinition {
     /// Returns each freedom without which a failing run passes, with the declaration that removes it. `config` has made that run.
     pub(super) fn freedoms_needed_by(&self, run: &Run, config: &ClusterOptions) -> Vec<&'static str> {
-        let Some(failure) = Failure::of(run).filter(|_| self.strategy == OVERTAKING) else {
+        let Some(failure) = Failure::of(run).filter(|_| self.spec.strategy == OVERTAKING) else {
             return Vec::new();
         };
         let still_fails = |config: ClusterOptions| {

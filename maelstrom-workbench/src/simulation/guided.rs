@@ -151,7 +151,7 @@ impl TestDefinition {
 
         let (test, run, transcript) =
             failing.schedules(subject, recovery).into_iter().find_map(|schedule| {
-                let mut test = Self { strategy: PLAIN, ..self.clone() };
+                let mut test = Self { spec: PLAIN.into(), ..self.clone() };
                 test.config.time_limit =
                     test.config.time_limit.max(Duration::from_secs(schedule.length().as_secs() + 1));
                 test.config.schedule = Some(Arc::new(schedule));

@@ -50,7 +50,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Adds a reachability property. It has to hold after some step of at least one run, which shows that the
-    /// test reaches a situation.
+    /// test reaches a situation. A [search](Self::find) also branches from the moments at which the property becomes true.
     #[must_use]
     #[doc(alias = "reachability")]
     pub fn sometimes(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {

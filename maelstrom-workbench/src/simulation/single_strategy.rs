@@ -31,7 +31,7 @@ impl SingleStrategy {
             .map(|strategy| Self {
                 name: strategy.name,
                 runs_per_round: rounds.runs_per_round(strategy),
-                test: TestDefinition { strategy, ..test.clone() },
+                test: TestDefinition { spec: strategy.into(), ..test.clone() },
             })
             .collect()
     }

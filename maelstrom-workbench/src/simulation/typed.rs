@@ -171,9 +171,9 @@ impl<N: Node> Simulation<N> {
     ///     .assert_valid();
     /// ```
     ///
-    /// It calls nodes as a [scenario](Self::scenario) does, and may sleep and retry. The model gets its operations, but their success
-    /// is no evidence that the nodes serve the load. The run is invalid if the setup returns an error, panics, or causes a fault. So it is if
-    /// the setup takes longer than both a minute and the time limit.
+    /// The setup calls nodes as a [scenario](Self::scenario) does. It may sleep, retry, and start spare nodes with [`join`](TestCluster::join).
+    /// The model gets its operations, but their success is no evidence that the nodes serve the load. The run is invalid if the setup returns
+    /// an error, panics, causes a fault, or takes longer than both a minute and the time limit.
     ///
     /// [`every_order`](Self::every_order) runs the setup in one order, with at most 1,000 calls, and tries all orders from there.
     ///

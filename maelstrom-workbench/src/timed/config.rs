@@ -1,13 +1,14 @@
 //! The configuration of a run.
 
 use std::{
+    borrow::Cow,
     collections::BTreeSet,
     ops::{RangeFrom, RangeInclusive},
     sync::Arc,
     time::Duration,
 };
 
-use super::strategy::Steering;
+use super::strategy::{Branches, Steering};
 use crate::{
     base::layout::Layout,
     harness::{
@@ -124,6 +125,7 @@ pub struct SetupOptions {
 
 /// What a search adds to a run, besides choosing its seed, load, latency and faults.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Variation {
     /// The strategy that causes further faults in reaction to the run.
     pub steering: Option<Steering>,
@@ -138,6 +140,16 @@ pub struct Variation {
     pub shrinks_from: Option<Arc<Schedule>>,
     /// Whether it is a short run between the runs of a search, or a control run of one.
     pub is_extra: bool,
+    /// The factor by which the strategy multiplies its durations, if that is more than 1.
+    pub time_scale: Option<u32>,
+    /// The branches that take over from the strategy, if the run is a continuation of an earlier one.
+    pub branches: Option<Arc<Branches>>,
+    /// Whether the run reports the lengths of the timers that its nodes set.
+    pub samples_timers: bool,
+    /// Whether the run reports the moments at which `sometimes` properties become true.
+    pub samples_moments: bool,
+    /// Whether the run ends with its main phase, so that only invariants and the history so far are checked.
+    pub skips_recovery: bool,
 }
 
 /// How a run differs that is one of many, made to answer a question about the test.
@@ -160,6 +172,8 @@ pub struct Experiment {
 }
 
 /// The rules of a run that a steps file names, where they are not the default. With them, its steps still mean the same run.
+///
+/// New files contain the run's schedule, so a change to how faults or operations are drawn needs no further rule.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SavedRules {
     /// Tests of calls have Maelstrom's start-up and clients, all scenarios are one client, and a run can end without a recovery.
@@ -291,7 +305,29 @@ impl ClusterOptions {
     #[doc(hidden)]
     pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
         let steered = self.variation.steering.iter().flat_map(|steering| &steering.faults);
-        self.variation.during_scenarios.iter().flatten().chain(&self.nemeses).chain(steered)
+        let of_branches = self.variation.branches.iter().flat_map(|branches| &branches.faults);
+        self.variation
+            .during_scenarios
+            .iter()
+            .flatten()
+            .chain(&self.nemeses)
+            .chain(steered)
+            .chain(of_branches)
+    }
+
+    /// Returns the options that hold until the first branch point.
+    pub(crate) fn trunk(&self) -> Cow<'_, Self> {
+        let Some(branches) = &self.variation.branches else { return Cow::Borrowed(self) };
+
+        let mut trunk =
+            Self { rate: branches.trunk_rate, time_limit: branches.trunk_time_limit, ..self.clone() };
+        trunk.variation.branches = None;
+        Cow::Owned(trunk)
+    }
+
+    /// Whether a strategy or a branch chooses faults while the run goes on.
+    pub(crate) fn is_steered(&self) -> bool {
+        self.variation.steering.is_some() || self.variation.branches.is_some()
     }
 
     /// Whether its nemeses or its schedule let time jump.
@@ -326,18 +362,8 @@ impl ClusterOptions {
     }
 
     /// Whether any of its faults is fitted to its length.
-    pub(crate) fn has_opening(&self) -> bool {
+    fn has_opening(&self) -> bool {
         self.nemeses.iter().any(|nemesis| !self.opening(nemesis).is_empty())
-    }
-
-    /// Whether it matters that its [kills take turns](RunRules::kills_take_turns).
-    pub(crate) fn has_waiting_kills(&self) -> bool {
-        let have_rivals =
-            |faults: &Vec<Nemesis>| faults.iter().filter(|fault| fault.takes_nodes_down()).count() > 1;
-        let awaits_messages =
-            self.variation.steering.as_ref().is_some_and(|it| it.awaited_lateness.is_some());
-
-        awaits_messages || self.variation.during_scenarios.iter().chain([&self.nemeses]).any(have_rivals)
     }
 
     /// Returns the faults and the load that the test allows.
@@ -354,7 +380,7 @@ impl ClusterOptions {
     pub fn needs_search(&self) -> bool {
         let lacks_opening = !self.rules().fits_faults
             && Self { saved_rules: SavedRules::default(), ..self.clone() }.has_opening();
-        lacks_opening || self.variation.steering.is_some() || self.tolerance().calm_recovery().is_some()
+        lacks_opening || self.is_steered() || self.tolerance().calm_recovery().is_some()
     }
 
     /// Returns the configuration that replays a schedule, with the nodes and the clients of that.
@@ -365,7 +391,12 @@ impl ClusterOptions {
             nodes: schedule.nodes.clone(),
             concurrency: schedule.concurrency,
             nemeses: Vec::new(),
-            variation: Variation { steering: None, during_scenarios: None, ..self.variation.clone() },
+            variation: Variation {
+                steering: None,
+                during_scenarios: None,
+                branches: None,
+                ..self.variation.clone()
+            },
             experiment: Experiment { replayed_faults, ..self.experiment.clone() },
             schedule: Some(Arc::new(schedule)),
             ..self.clone()

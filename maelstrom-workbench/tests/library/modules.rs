@@ -33,7 +33,8 @@ const SINGLE_MODULES: [&str; 4] = ["diagnosis", "fuzzing", "simulation", "public
 const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
 
 /// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
-const COORDINATORS: [&str; 15] = [
+const COORDINATORS: [&str; 16] = [
+    "branching.rs",
     "injection.rs",
     "judging.rs",
     "live.rs",

@@ -24,9 +24,10 @@ const MAX_PRINTED_FAILURES: usize = 8;
 
 const VALID: &str = "outcome: valid";
 const WITH_FREEDOMS: &str = "outcome: passed runs of `overtaking`";
+const WITH_BRANCHES: &str = "outcome: passed branches";
 
 /// The least percentage of the protocols for each outcome. With fewer, a pass would show little.
-const MIN_SHARES: [(&str, u64); 2] = [(VALID, 90), (WITH_FREEDOMS, 60)];
+const MIN_SHARES: [(&str, u64); 3] = [(VALID, 90), (WITH_FREEDOMS, 60), (WITH_BRANCHES, 40)];
 
 #[derive(Default)]
 struct Results {
@@ -89,8 +90,13 @@ fn check(seed: u64, results: &Mutex<Results>) {
         };
 
         let reasons = report.first_failure().map_or_default(|run| run.explanations().join("\n"));
-        failures
-            .insert(seed, format!("{reasons}\n{protocol}\nreproduce with FIRST_PROTOCOL={seed} PROTOCOLS=1"));
+        failures.insert(
+            seed,
+            format!(
+                "{reasons}\n{protocol}\nstrategy: {}\nreproduce with FIRST_PROTOCOL={seed} PROTOCOLS=1",
+                report.strategy_name()
+            ),
+        );
     }
 }
 
@@ -102,8 +108,11 @@ fn has_failed(report: &Report) -> bool {
 
 fn outcomes(report: &Report) -> Vec<&'static str> {
     let coverage = report.coverage().map_or_default(ToString::to_string);
-    let outcomes =
-        [(VALID, report.verdict() == Verdict::Valid), (WITH_FREEDOMS, coverage.contains(" overtaking"))];
+    let outcomes = [
+        (VALID, report.verdict() == Verdict::Valid),
+        (WITH_FREEDOMS, coverage.contains(" overtaking")),
+        (WITH_BRANCHES, coverage.contains(" branches")),
+    ];
 
     outcomes.into_iter().filter_map(|(outcome, applies)| applies.then_some(outcome)).collect()
 }

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use maelstrom::{Node, NodeId};
+use maelstrom::{Context, Node, NodeId};
 use maelstrom_workbench::{
     AnyCall, ClusterView, Simulation, TestCluster,
     nemesis::{FaultKind, LinkFaultKind, Nemesis},
@@ -19,6 +19,12 @@ pub(super) const LOSS: FaultKind = FaultKind::Messages(LinkFaultKind::Loss);
 pub(super) const DUPLICATES: FaultKind = FaultKind::Messages(LinkFaultKind::Duplicate);
 pub(super) const REORDERING: FaultKind = FaultKind::Messages(LinkFaultKind::Reorder);
 
+/// These are the defaults of a test, which a scaled one has to multiply.
+const RATE: f64 = 5.0;
+const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
+const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
+
 const BYSTANDER: &str = "bystander";
 const TIME_LIMIT: Duration = Duration::from_secs(3);
 /// With the default, most runs would end before their first fault.
@@ -29,7 +35,7 @@ const TIME_FOR_CALLS: Duration = Duration::from_secs(25);
 
 type Feature = (&'static str, fn(&Setting) -> bool);
 
-pub(super) const FEATURES: [Feature; 17] = [
+pub(super) const FEATURES: [Feature; 22] = [
     ("latency: none", |setting| setting.latency.is_zero()),
     ("latency: constant", |setting| setting.has_latency(Distribution::Constant)),
     ("latency: uniform", |setting| setting.has_latency(Distribution::Uniform)),
@@ -47,6 +53,11 @@ pub(super) const FEATURES: [Feature; 17] = [
     ("faults: of links", |setting| !setting.link_faults.is_empty()),
     ("faults: at a role", |setting| setting.bystander_fault.is_some()),
     ("faults: ruled out by an assumption", |setting| setting.assumes_no_kill),
+    ("time scale: 1", |setting| setting.scale == 1),
+    ("time scale: 10", |setting| setting.scale == 10),
+    ("time scale: 100", |setting| setting.scale == 100),
+    ("sometimes: none", |setting| setting.sometimes_periods.is_empty()),
+    ("sometimes: several", |setting| setting.sometimes_periods.len() > 1),
 ];
 
 /// What the correctness of a design rests on.
@@ -103,33 +114,44 @@ pub(super) struct Setting {
     has_setup: bool,
     /// For the calls of the setup and the scenario.
     seed: u64,
+    /// The factor by which all durations are longer than usual. The other fields include it.
+    pub(super) scale: u32,
+    /// Each `sometimes` property becomes true once in so many steps of a run.
+    sometimes_periods: Vec<u64>,
 }
 
-#[derive(Debug, Default, Hash)]
+#[derive(Debug, Hash)]
 struct Bystander {
-    is_odd: bool,
+    interval: Duration,
 }
 
 #[maelstrom::node]
 impl Bystander {
-    #[every(700ms)]
-    fn tick(&mut self) {
-        self.is_odd = !self.is_odd;
+    #[init]
+    fn new(ctx: &Context<Self>, interval: Duration) -> Self {
+        ctx.after(interval, BystanderEvent::Tick);
+        Self { interval }
+    }
+
+    #[event]
+    fn tick(&self, ctx: &Context<Self>) {
+        ctx.after(self.interval, BystanderEvent::Tick);
     }
 }
 
 impl Setting {
     pub(super) fn draw(needs: &Needs, random: &mut Stream) -> Self {
+        let scale = one_of(random, &[1, 1, 10, 100]);
         let (latency, distribution) = draw_latency(needs.timing, random);
         let bystander_faults = [FaultKind::Kill, FaultKind::Pause, FaultKind::Partition];
 
         Self {
             nodes: 2 + random.index(2),
-            period: millis(random, &[5, 50, 200, 600]),
-            margin: millis(random, &[1, 30, 500]),
-            latency,
+            period: millis(random, &[5, 50, 200, 600]) * scale,
+            margin: millis(random, &[1, 30, 500]) * scale,
+            latency: latency * scale,
             distribution,
-            delays: draw_delays(needs.timing, random),
+            delays: draw_delays(needs.timing, scale, random),
             link_faults: needs.link_faults.iter().copied().filter(|_| random.below(4) == 0).collect(),
             bystander_fault: (random.below(3) == 0).then(|| one_of(random, &bystander_faults)),
             injects_faults: random.coin(),
@@ -138,8 +160,11 @@ impl Setting {
                 random,
                 &[Clients::Load, Clients::Load, Clients::Load, Clients::Scenario, Clients::Both],
             ),
-            has_setup: random.below(4) == 0,
+            // The time limit of a setup does not grow with its calls' timeouts.
+            has_setup: random.below(2) == 0 && scale == 1,
             seed: random.below(1 << 32),
+            scale,
+            sometimes_periods: (0..random.below(4)).map(|_| 2 + random.below(40)).collect(),
         }
     }
 
@@ -180,7 +205,7 @@ impl Setting {
         test: Simulation<N>,
         call: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> C + Send + Sync + 'static,
     ) -> Box<dyn Test> {
-        self.complete_lasting(TIME_LIMIT, test, call)
+        self.complete_lasting(TIME_LIMIT * self.scale, test.rate(RATE / f64::from(self.scale)), call)
     }
 
     /// Like [`complete`](Self::complete), for a design that needs this much time.
@@ -204,7 +229,7 @@ impl Setting {
             let call = Arc::clone(&call);
             let rest = if self.clients == Clients::Scenario { time } else { Duration::ZERO };
 
-            test = test.time_limit(time + TIME_FOR_CALLS).scenario(async move |cluster| {
+            test = test.time_limit(time + TIME_FOR_CALLS * self.scale).scenario(async move |cluster| {
                 make_calls(&cluster, &*call, Streams::new(seed).stream("scenario")).await;
                 cluster.sleep(rest).await;
                 Ok(())
@@ -220,6 +245,19 @@ impl Setting {
     pub(super) fn declare<N: Node>(&self, test: Simulation<N>) -> Simulation<N> {
         let mut test = test.latency(self.latency).distribution(self.distribution);
 
+        if self.scale > 1 {
+            test = test.time_limit(DEFAULT_TIME_LIMIT * self.scale);
+            test = test.client_timeout(CLIENT_TIMEOUT * self.scale).recovery_time(RECOVERY_TIME * self.scale);
+        }
+
+        for (number, &period) in self.sometimes_periods.iter().enumerate() {
+            test = test.sometimes_in_cluster(&format!("period {number} begins"), move |cluster| {
+                let mut steps = cluster.memory::<u64>();
+                *steps += 1;
+                *steps % period == 1
+            });
+        }
+
         test = match self.delays {
             Delays::Any => test,
             Delays::AtMost(longest) => test.max_delay(longest),
@@ -227,7 +265,8 @@ impl Setting {
         };
 
         if self.bystander_fault.is_some() {
-            test = test.role::<Bystander>(BYSTANDER, 1);
+            let interval = Duration::from_millis(700) * self.scale;
+            test = test.role_with::<Bystander>(BYSTANDER, 1, move |_| interval);
         }
 
         // Injected kills would end nearly every run.
@@ -242,7 +281,7 @@ impl Setting {
         let of_links = self.link_faults.iter().copied().map(Nemesis::new);
         let at_role = self.bystander_fault.map(|kind| Nemesis::new(kind).role(BYSTANDER));
 
-        of_links.chain(at_role).map(|fault| fault.interval(FAULT_INTERVAL)).collect()
+        of_links.chain(at_role).map(|fault| fault.interval(FAULT_INTERVAL * self.scale)).collect()
     }
 
     fn has_latency(&self, distribution: Distribution) -> bool {
@@ -283,7 +322,7 @@ fn draw_latency(timing: Timing, random: &mut Stream) -> (Duration, Distribution)
     (millis(random, means), one_of(random, distributions))
 }
 
-fn draw_delays(timing: Timing, random: &mut Stream) -> Delays {
+fn draw_delays(timing: Timing, scale: u32, random: &mut Stream) -> Delays {
     let holds: &[u64] = if timing == Timing::Steady { &[10, 20] } else { &[10, 40, 100] };
     let needs_bound = matches!(timing, Timing::Bounded | Timing::Steady);
 
@@ -293,8 +332,8 @@ fn draw_delays(timing: Timing, random: &mut Stream) -> Delays {
 
     match random.below(6) {
         0 => Delays::AtMost(Duration::ZERO),
-        1 | 2 => Delays::OwnHolds(millis(random, holds)),
-        _ => Delays::AtMost(millis(random, holds)),
+        1 | 2 => Delays::OwnHolds(millis(random, holds) * scale),
+        _ => Delays::AtMost(millis(random, holds) * scale),
     }
 }
 

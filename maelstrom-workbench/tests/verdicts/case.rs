@@ -179,7 +179,7 @@ impl Case {
             note(coverage::BY_STRATEGY);
         }
 
-        if !self.wrong.has_strategy_for(run) {
+        if !self.wrong.has_strategy_for(&report) {
             self.disagree(Rule::FailureReplays, "no strategy repeats the run of a search", &run.schedule);
         }
         self.check_failure(run, report.shrink(), &allowance)

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use maelstrom::Node;
 use maelstrom_workbench::{
-    __private::SingleStrategy, Exploration, Quirk, Report, Run, ScenarioError, Schedule, Simulation,
-    TestCluster, checker::RequiredAvailability, nemesis::Nemesis, shrink::Shrunk,
+    Exploration, Quirk, Report, Run, ScenarioError, Schedule, Simulation, TestCluster,
+    checker::RequiredAvailability, nemesis::Nemesis, shrink::Shrunk,
 };
 
 use crate::verdicts::{
@@ -27,8 +27,8 @@ pub(crate) trait Subject {
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
     fn search_with_freedoms(&self, runs: u64) -> Report;
-    /// Whether the seed of a run and some strategy repeat it.
-    fn has_strategy_for(&self, run: &Run) -> bool;
+    /// Whether the seed and the strategy that a search names repeat its run.
+    fn has_strategy_for(&self, search: &Report) -> bool;
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk>;
     fn has_turning_point(&self, seed: u64) -> bool;
     fn replay_schedule(&self, schedule: &Schedule) -> Run;
@@ -68,11 +68,11 @@ impl<N: Node> Subject for Simulation<N> {
         using!(self.explore(runs))
     }
 
-    fn has_strategy_for(&self, run: &Run) -> bool {
-        SingleStrategy::all(self).iter().any(|strategy| {
-            let simulation = self.clone().seeds(run.seed..run.seed + 1);
-            using!(simulation.strategy(strategy.name).find(1)).runs()[0].schedule == run.schedule
-        })
+    fn has_strategy_for(&self, search: &Report) -> bool {
+        let run = &search.runs()[0];
+        let simulation = self.clone().seeds(run.seed..run.seed + 1);
+
+        using!(simulation.strategy(&search.strategy_name()).find(1)).runs()[0].schedule == run.schedule
     }
 
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk> {

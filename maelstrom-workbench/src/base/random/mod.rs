@@ -96,6 +96,25 @@ impl Stream {
         values[self.index(values.len())].clone()
     }
 
+    /// Draws one of the items, with a probability in proportion to its weight.
+    pub(crate) fn weighted<T>(
+        &mut self,
+        items: impl Iterator<Item = T>,
+        weight: impl Fn(&T) -> f64,
+    ) -> Option<T> {
+        let (mut drawn, mut total) = (None, 0.0);
+
+        for item in items {
+            let weight = weight(&item);
+            total += weight;
+
+            if self.fraction() * total < weight {
+                drawn = Some(item);
+            }
+        }
+        drawn
+    }
+
     /// Draws a number from 0 (inclusive) to 1 (exclusive).
     pub fn fraction(&mut self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "53 bits are what a float has")]

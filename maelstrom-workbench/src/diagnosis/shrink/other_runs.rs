@@ -29,7 +29,10 @@ const MIN_SECONDS: u64 = 4;
 impl Shrinker<'_> {
     /// Shrinks the run. If it stays long, shrinks other runs too, and returns the smallest of all.
     pub(super) fn run_with_other_runs(mut self) -> (Option<Found>, usize) {
-        let is_drawn = self.config.schedule.is_none() && !self.config.scenario && !self.scope.keeps_load;
+        // With another seed, a branch point would be an arbitrary moment.
+        let is_branch = self.config.variation.branches.is_some();
+        let is_drawn =
+            self.config.schedule.is_none() && !is_branch && !self.config.scenario && !self.scope.keeps_load;
         let is_finished = is_drawn && self.best.length() > LONG && self.run_briefly();
 
         let is_paused =

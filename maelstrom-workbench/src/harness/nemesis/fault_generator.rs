@@ -60,6 +60,10 @@ impl FaultGenerator {
         generator
     }
 
+    pub(crate) fn kind(&self) -> FaultKind {
+        self.nemesis.kind
+    }
+
     /// Sets whether a partition may block no link, as in Maelstrom.
     pub(crate) fn compat(mut self, compat: bool) -> Self {
         self.second_draws.take_if(|_| compat);

@@ -76,13 +76,17 @@ pub(crate) struct Monitor {
     watched: Vec<Watched>,
     /// Whether a violation that [`observe`](Self::observe) finds shows the states of the nodes.
     pub(crate) describes_states: bool,
+    /// Whether a reachability property is still evaluated after it has held, so that [`holding`](Self::holding) is current.
+    pub(crate) follows_reachability: bool,
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Watched {
     property: Property,
-    /// Whether it held when it was last evaluated.
+    /// Whether the property held when it was last evaluated. For a reachability property, this stays true once it has held.
     holds: bool,
+    /// Whether a reachability property has held, and was false when it was last evaluated.
+    has_lapsed: bool,
     /// What it [said](with_values) then.
     values: Option<String>,
     /// What it is if it does not hold again.
@@ -101,6 +105,7 @@ impl Monitor {
             is_deferred: property.needs_only_end(),
             property,
             holds: false,
+            has_lapsed: false,
             values: None,
             lapse: None,
             lacks_time: false,
@@ -113,6 +118,7 @@ impl Monitor {
         Self {
             watched: assumed.into_iter().chain(others).cloned().map(watch).collect(),
             describes_states: true,
+            follows_reachability: false,
         }
     }
 
@@ -189,8 +195,12 @@ impl Monitor {
     ) -> Result<(), PropertyViolation> {
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
             if watched.property.when == When::Sometimes && watched.holds {
-                // Its past would keep states of the model checker apart for nothing.
-                *memory = Memory::default();
+                if self.follows_reachability {
+                    watched.follow(scene, memory, moment);
+                } else {
+                    // The property's past would keep states of the model checker apart for nothing.
+                    *memory = Memory::default();
+                }
                 continue;
             }
 
@@ -301,7 +311,13 @@ impl Monitor {
         self.of_kind(When::Sometimes).filter(|watched| watched.holds).map(|watched| &*watched.property.name)
     }
 
-    /// Returns the names of those that have not.
+    /// Returns one bit for each of the first 64 reachability properties, which is set if that property holds now.
+    pub(crate) fn holding(&self) -> u64 {
+        let bits = self.of_kind(When::Sometimes).zip(0..u64::BITS);
+        bits.map(|(watched, bit)| u64::from(watched.holds && !watched.has_lapsed) << bit).sum()
+    }
+
+    /// Returns the names of the reachability properties that have never held.
     pub(crate) fn unreached(&self) -> impl Iterator<Item = &str> {
         self.of_kind(When::Sometimes).filter(|watched| !watched.holds).map(|watched| &*watched.property.name)
     }
@@ -359,6 +375,13 @@ impl Watched {
             return Ok(None);
         }
         result
+    }
+
+    /// Evaluates a reachability property that has held already. Only searches do that, so it must not change the run: a panic counts
+    /// as false, and reading the time causes no further scenes.
+    fn follow(&mut self, scene: &Scene<'_>, memory: &Memory, moment: Moment<'_>) {
+        self.has_lapsed = !matches!(self.evaluate(scene, memory, moment), Ok(Some(true)));
+        memory.has_read_time.set(false);
     }
 
     /// Compares the replicas. Before the end that only serves to see them differ once, so that copying them costs little.

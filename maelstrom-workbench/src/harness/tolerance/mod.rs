@@ -12,7 +12,7 @@ use std::time::Duration;
 pub(crate) use self::{load::LoadLimit, strain::Strain, transit::max_transit};
 use crate::{
     base::layout::Roster,
-    harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
+    harness::nemesis::{FaultKind, INTERVAL, LinkFaultKind, Nemesis},
 };
 
 /// The least time between a calm recovery and the next kill, in which messages can be late.
@@ -60,7 +60,15 @@ impl Tolerance {
         self.faults.retain(|fault| fault.kind != FaultKind::Hold || max_delay >= SHORTEST_HOLD);
 
         for holds in self.faults.iter_mut().filter(|fault| fault.kind == FaultKind::Hold) {
-            *holds = holds.interval_at_most(max_delay / 2);
+            *holds = holds.or_interval(max_delay / 2).interval_at_most(max_delay / 2);
+        }
+        self
+    }
+
+    /// Multiplies the default interval of these kinds of faults by `time_scale`. An interval that the test has set stays as it is.
+    pub(crate) fn with_time_scale(mut self, time_scale: u32, kinds: &[FaultKind]) -> Self {
+        for fault in self.faults.iter_mut().filter(|fault| time_scale > 1 && kinds.contains(&fault.kind)) {
+            *fault = fault.or_interval(INTERVAL * time_scale);
         }
         self
     }
@@ -90,6 +98,11 @@ impl Tolerance {
     /// Returns how long a fault of a kind may last, if the test has it.
     pub(crate) fn max_length(&self, kind: FaultKind) -> Option<Duration> {
         self.of_kind(kind).map(Nemesis::max_length).max()
+    }
+
+    /// Returns how long a fault of a kind may last at every role that has it. The result is zero if the test lacks that kind.
+    pub(crate) fn least_max_length(&self, kind: FaultKind) -> Duration {
+        self.of_kind(kind).map(Nemesis::max_length).min().unwrap_or_default()
     }
 
     /// Returns how long a kill or a change of a node waits for the cluster to recover, if the test has it.

@@ -16,7 +16,7 @@ use crate::{
     harness::{panics, record::Run},
     model_check::{
         self, Bounds, Exploration, Setup,
-        trace::{Origin, ShrunkRun, Trace},
+        trace::{Origin, ScheduledRun, Trace},
     },
     report::findings::TurningPoint,
     timed::transcript::Transcriber,
@@ -26,8 +26,8 @@ use crate::{
 pub(crate) struct FailingSimulation<'s, E> {
     pub(crate) first: &'s FirstRun<'s>,
     pub(crate) diagnosis: &'s Diagnosis,
-    /// Returns a trace without steps that continues the first run from a time.
-    pub(crate) trace_leaving: &'s dyn Fn(Duration) -> Trace,
+    /// See [`Origin::TimedRun`].
+    pub(crate) has_own_clients: bool,
     /// Runs the timed prefix of a trace, and returns the setup that continues it.
     pub(crate) setup: &'s dyn Fn(&Trace, &mut Transcriber) -> Result<Setup, E>,
 }
@@ -45,12 +45,15 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
             return self.resume(read_trace(&file).ok());
         }
 
-        match diagnosis.shrunk.as_ref().and_then(|it| Some((it, ShrunkRun::of(&it.options)?))) {
-            Some((shrunk, changes)) => {
-                self.open(&first.of_shrunk(shrunk, &diagnosis.shrunk_transcript), Some(&changes))
-            }
-            None => self.open(first, None),
+        match &diagnosis.shrunk {
+            Some(shrunk) => self.open(&first.of_shrunk(shrunk, &diagnosis.shrunk_transcript), true),
+            None => self.open(first, false),
         }
+    }
+
+    fn trace_leaving(&self, failing: &FirstRun<'_>, until: Duration, is_shrunk: bool) -> Trace {
+        let scheduled = ScheduledRun::of(failing.run, failing.config.time_limit, until, is_shrunk);
+        Trace::leaving(scheduled, until, self.has_own_clients)
     }
 
     /// Returns the debugger for saved steps, which decide where the timed run is left.
@@ -64,17 +67,15 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
         }
 
         let until = time_of_steps_without_origin(first.run, diagnosis.turning_point.as_ref());
-        let trace = (self.trace_leaving)(until);
+        let trace = self.trace_leaving(first, until, false);
         let setup = first.repeat_beginning(|transcriber| (self.setup)(&trace, transcriber))??;
         Ok((ByHand::new(setup).before_failure_of(first.run), trace))
     }
 
     /// Opens a run before its failure. Each rerun is compared with that run.
-    fn open(&self, failing: &FirstRun<'_>, shrunk: Option<&ShrunkRun>) -> Result<(ByHand, Trace), E> {
-        let explain = |divergence: Divergence| match shrunk {
-            Some(_) => divergence.of_shrunk_run(),
-            None => divergence,
-        };
+    fn open(&self, failing: &FirstRun<'_>, is_shrunk: bool) -> Result<(ByHand, Trace), E> {
+        let explain =
+            |divergence: Divergence| if is_shrunk { divergence.of_shrunk_run() } else { divergence };
         let run = match failing.with_details(Journal::Missing) {
             Ok(run) => run,
             Err(RerunError::Differs(divergence)) => return Err(explain(divergence).into()),
@@ -82,11 +83,9 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
             Err(RerunError::NotMade(_)) => failing.run.clone(),
         };
 
-        let turning_point = self.diagnosis.turning_point.as_ref().filter(|_| shrunk.is_none());
-        open_before_failure(run, shrunk.is_some(), turning_point, |until| {
-            let mut trace = (self.trace_leaving)(until);
-            trace.settings.shrunk = shrunk.cloned();
-
+        let turning_point = self.diagnosis.turning_point.as_ref().filter(|_| !is_shrunk);
+        open_before_failure(run, is_shrunk, turning_point, |until| {
+            let trace = self.trace_leaving(failing, until, is_shrunk);
             let setup = failing.repeat_beginning(|transcriber| (self.setup)(&trace, transcriber));
             Ok((setup.map_err(explain)??, trace))
         })

@@ -6,7 +6,7 @@ use crate::model_check::{
     NodeIndex, Setup,
     bounds::ClientPlacement,
     hashing::PinnedHash,
-    trace::{Origin, Outcome, Settings, ShrunkRun, Trace, Version, WarmUp},
+    trace::{Origin, Outcome, ScheduledRun, Settings, Trace, Version, WarmUp},
 };
 
 /// The settings of a state space. No transition changes them.
@@ -15,7 +15,7 @@ pub(in crate::model_check) struct Rules {
     /// The outcome of each node's first start, or fewer if the others have the first.
     pub(crate) start_outcomes: Vec<Outcome>,
     pub(crate) warm_up: Option<WarmUp>,
-    shrunk: Option<ShrunkRun>,
+    scheduled: Option<ScheduledRun>,
     pub(crate) has_synchronized_clocks: bool,
     clock_lag: Duration,
     has_remote_clients: bool,
@@ -27,7 +27,7 @@ impl Rules {
             version: Version::V2,
             start_outcomes: Vec::new(),
             warm_up: setup.warm_up(),
-            shrunk: None,
+            scheduled: None,
             has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
             clock_lag: Duration::ZERO,
             has_remote_clients: setup.bounds.clients == ClientPlacement::Remote,
@@ -39,7 +39,7 @@ impl Rules {
         self.version = version;
         self.start_outcomes.clone_from(&trace.settings.start_outcomes);
         self.warm_up = trace.settings.warm_up;
-        self.shrunk.clone_from(&trace.settings.shrunk);
+        self.scheduled.clone_from(&trace.settings.scheduled);
     }
 
     /// Lets the time of each step pass at the other nodes too, less a lag. With any lag, their timers for the same
@@ -81,7 +81,7 @@ impl Rules {
             has_synchronized_clocks: self.has_synchronized_clocks,
             start_outcomes: if is_varied { self.start_outcomes.clone() } else { Vec::new() },
             warm_up: self.warm_up,
-            shrunk: self.shrunk.clone(),
+            scheduled: self.scheduled.clone(),
         };
 
         Trace { settings, version: Some(self.version), ..Trace::starting_at(origin) }

@@ -289,6 +289,24 @@ impl StateSpace {
     ) -> Applied {
         state.roster = self.servers.rosters.after(state.roster, change, node);
         state.budget.is_disturbed = true;
+        self.follow_change(state, change, node, outcome)
+    }
+
+    /// Starts a spare node for the test's setup. That is no fault, so it counts towards no bound.
+    pub(super) fn join_in_setup(&mut self, state: &mut State, node: NodeIndex, outcome: Outcome) {
+        self.network.begin_transition();
+        state.roster = self.servers.rosters.after_join_in_setup(state.roster, node);
+        self.follow_change(state, NodeChange::Join, node, outcome);
+    }
+
+    /// Starts or stops a node whose entry in the roster has changed.
+    fn follow_change(
+        &mut self,
+        state: &mut State,
+        change: NodeChange,
+        node: NodeIndex,
+        outcome: Outcome,
+    ) -> Applied {
         self.properties.observe_restart(state, node, Some(change), &mut self.servers, &self.messages);
 
         let cause = self.servers.cause_after_change(state, change, node, &mut self.messages);

@@ -17,8 +17,11 @@ use std::{sync::Arc, time::Duration};
 
 use crate::{
     base::{input::InputError, layout::NodeChange},
-    harness::schedule::Schedule,
-    timed::{config::ClusterOptions, strategy::Named},
+    harness::{record::Run, schedule::Schedule},
+    timed::{
+        config::ClusterOptions,
+        strategy::{Named, PLAIN},
+    },
 };
 
 /// The size of a file with steps, in MiB.
@@ -26,6 +29,9 @@ pub const MAX_STEPS_FILE_MIB: u64 = 16;
 
 /// What begins a printed line that tells an effect of the step above it. A reader skips such a line.
 pub(crate) const EFFECT_MARK: char = '↳';
+
+/// The time after the end of a timed prefix whose scheduled steps a trace keeps. The debugger offers the copies that are about to arrive.
+const LOOKAHEAD: Duration = Duration::from_secs(60);
 
 /// Reads steps, and writes them as a search does. For the fuzz target.
 ///
@@ -53,7 +59,7 @@ pub(crate) struct LineNumbers {
     pub(crate) origin: Option<usize>,
     pub(crate) start_outcomes: Option<usize>,
     pub(crate) warm_up: Option<usize>,
-    pub(crate) shrunk: Option<usize>,
+    pub(crate) scheduled: Option<usize>,
     /// Empty if the trace was not read.
     pub(crate) steps: Vec<usize>,
 }
@@ -75,15 +81,16 @@ pub(crate) struct Settings {
     /// The outcome of each node's first start. Empty if all have the first.
     pub(crate) start_outcomes: Vec<Outcome>,
     pub(crate) warm_up: Option<WarmUp>,
-    /// What takes the place of the [timed run](Origin::TimedRun).
-    pub(crate) shrunk: Option<ShrunkRun>,
+    /// The operations and faults of the [timed run](Origin::TimedRun). Only handwritten traces and those of earlier releases lack them.
+    pub(crate) scheduled: Option<ScheduledRun>,
 }
 
-/// What a timed run was shrunk to. A trace has all of it, since shrinking with more or less time ends at another run.
+/// A timed run by its schedule. A trace contains all of it, since a seed gives another run when the search or the shrinking changes.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ShrunkRun {
+pub(crate) struct ScheduledRun {
     pub(crate) time_limit: Duration,
     pub(crate) schedule: Arc<Schedule>,
+    pub(crate) is_shrunk: bool,
 }
 
 /// The time for which nodes run before the first step, without clients and faults.
@@ -106,7 +113,8 @@ pub(crate) enum Origin {
     Enumerated,
     /// Clients follow sampled scripts.
     Sample(Sample),
-    /// A timed simulation runs up to a time. A strategy of `Simulation::find` has chosen its options.
+    /// A timed simulation runs up to a time. The strategy and the rules of faults matter only in a trace without a
+    /// [schedule](Settings::scheduled), so new traces have their defaults.
     TimedRun {
         seed: u64,
         strategy: &'static Named,
@@ -204,19 +212,41 @@ impl Trace {
         Self { origin, ..Self::default() }
     }
 
+    /// Returns a trace without steps that continues a timed run from the time `until`.
+    pub(crate) fn leaving(scheduled: ScheduledRun, until: Duration, has_own_clients: bool) -> Self {
+        let origin = Origin::TimedRun {
+            seed: scheduled.schedule.seed,
+            strategy: PLAIN,
+            until,
+            has_own_clients,
+            fits_faults: false,
+            kills_take_turns: false,
+        };
+        let settings = Settings { scheduled: Some(scheduled), ..Settings::default() };
+
+        Self { origin: Some(origin), settings, ..Self::default() }
+    }
+
     /// Returns its origin if that says what clients do.
     pub(crate) fn origin_of_scripts(&self) -> Option<Origin> {
         self.origin.filter(|origin| !matches!(origin, Origin::TimedRun { .. }))
     }
 }
 
-impl ShrunkRun {
-    /// Returns what the options of a shrunk run have changed.
-    pub(crate) fn of(config: &ClusterOptions) -> Option<Self> {
-        Some(Self { time_limit: config.time_limit, schedule: config.schedule.clone()? })
+impl ScheduledRun {
+    /// Describes a run that was made with this time limit. It leaves out the steps that come long after `until`, to keep the file small.
+    pub(crate) fn of(run: &Run, time_limit: Duration, until: Duration, is_shrunk: bool) -> Self {
+        let mut schedule = run.schedule.clone();
+
+        let needed = schedule.steps.partition_point(|step| step.time <= until + LOOKAHEAD);
+        if needed < schedule.steps.len() {
+            schedule.end = Some(schedule.length());
+            schedule.steps.truncate(needed);
+        }
+        Self { time_limit, schedule: Arc::new(schedule), is_shrunk }
     }
 
-    /// Returns its options, given those of the run that was shrunk.
+    /// Returns the options that replay the schedule, given those of the test.
     pub(crate) fn config(&self, original: &ClusterOptions) -> ClusterOptions {
         let replay = original.replaying(Schedule::clone(&self.schedule));
         ClusterOptions { time_limit: self.time_limit, seed: self.schedule.seed, ..replay }
@@ -224,7 +254,7 @@ impl ShrunkRun {
 }
 
 /// The values of a schedule are JSON, which has no NaN.
-impl Eq for ShrunkRun {}
+impl Eq for ScheduledRun {}
 
 impl WarmUp {
     /// The longest warm-up. It needs a limit because each rebuilt node repeats it, and a replay has no time limit that would end it.

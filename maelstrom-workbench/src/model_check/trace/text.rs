@@ -3,7 +3,7 @@
 use std::{fmt, str::FromStr, sync::Arc, time::Duration};
 
 use super::{
-    Caption, EFFECT_MARK, Fate, Label, Origin, Outcome, Sample, Settings, ShrunkRun, Trace, TraceEvent,
+    Caption, EFFECT_MARK, Fate, Label, Origin, Outcome, Sample, ScheduledRun, Settings, Trace, TraceEvent,
     TraceStep, Version, WarmUp,
     typed::{canonical_body, split_at_arrow, with_plain_spaces, without_number},
 };
@@ -23,6 +23,7 @@ const OWN_CLIENTS: &str = ", with a client for each caller";
 const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
+const SCHEDULED: &str = "its schedule is ";
 const SHORT: &str = "short ";
 const SHRUNK: &str = "it is shrunk to ";
 const WARM_UP: &str = "the nodes first run for ";
@@ -106,12 +107,14 @@ impl Reader {
         } else if line.starts_with(WARM_UP) {
             settings.warm_up = Some(WarmUp::parse(line)?);
             lines.warm_up.replace(number)
-        } else if line.starts_with(SHRUNK) {
+        } else if let Some(opening) =
+            [SHRUNK, SCHEDULED].into_iter().find(|opening| line.starts_with(opening))
+        {
             if !matches!(origin, Some(Origin::TimedRun { .. })) {
-                return Err(format!("`{SHRUNK}…` has to follow `the run of seed …`"));
+                return Err(format!("`{opening}…` has to follow `the run of seed …`"));
             }
-            settings.shrunk = Some(ShrunkRun::parse(line)?);
-            lines.shrunk.replace(number)
+            settings.scheduled = Some(ScheduledRun::parse(line, opening)?);
+            lines.scheduled.replace(number)
         } else if !settings.parse_line(line) {
             return Ok(false);
         } else if line.starts_with(START_OUTCOMES) {
@@ -249,33 +252,34 @@ impl Settings {
             self.has_synchronized_clocks.then(|| SYNCHRONIZED_CLOCKS.to_owned()),
             (!outcomes.is_empty()).then(|| format!("{START_OUTCOMES}{}", outcomes.join(", "))),
             self.warm_up.map(|warm_up| warm_up.to_string()),
-            self.shrunk.as_ref().map(ShrunkRun::to_string),
+            self.scheduled.as_ref().map(ScheduledRun::to_string),
         ];
         lines.into_iter().flatten()
     }
 }
 
-impl ShrunkRun {
-    fn parse(line: &str) -> Result<Self, String> {
+impl ScheduledRun {
+    fn parse(line: &str, opening: &str) -> Result<Self, String> {
         let read = || {
-            let (nanos, schedule) = line.strip_prefix(SHRUNK)?.split_once(" ns of ")?;
+            let (nanos, schedule) = line.strip_prefix(opening)?.split_once(" ns of ")?;
             Some((Duration::from_nanos(nanos.parse().ok()?), schedule))
         };
         let Some((time_limit, schedule)) = read() else {
-            return Err(format!("`{}` has to look like `{SHRUNK}25 ns of {{…}}`", excerpt(line)));
+            return Err(format!("`{}` has to look like `{opening}25 ns of {{…}}`", excerpt(line)));
         };
 
         let schedule: Schedule = schedule.parse().map_err(|error| format!("in the schedule, {error}"))?;
         if schedule.nodes.is_empty() {
             return Err("the schedule has no nodes".to_owned());
         }
-        Ok(Self { time_limit, schedule: Arc::new(schedule) })
+        Ok(Self { time_limit, schedule: Arc::new(schedule), is_shrunk: opening == SHRUNK })
     }
 }
 
-impl fmt::Display for ShrunkRun {
+impl fmt::Display for ScheduledRun {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{SHRUNK}{} ns of", self.time_limit.as_nanos())?;
+        let opening = if self.is_shrunk { SHRUNK } else { SCHEDULED };
+        write!(f, "{opening}{} ns of", self.time_limit.as_nanos())?;
         self.schedule.to_string().lines().try_for_each(|line| write!(f, " {}", line.trim_start()))
     }
 }
@@ -576,6 +580,8 @@ n0 → n1: n2 leaves
             "the run of seed 3 is left after 25 ns, with a client for each caller\n",
             "the run of seed 3 is left after 25 ns\nit is shrunk to 90 ns of { \"seed\": 4, \"nodes\": [\"n0\"], \"concurrency\": 1, \
              \"steps\": [ {\"time\": 7, \"worker\": 0, \"f\": \"echo\", \"value\": \"a  b\"} ] }\n",
+            "the run of seed 3 is left after 25 ns\nits schedule is 90 ns of { \"seed\": 3, \"nodes\": [\"n0\"], \"concurrency\": 1, \
+             \"steps\": [] }\n",
         ] {
             for version in [1, 2] {
                 let file = format!("# format-version: {version}\n{origin}{STEPS}");

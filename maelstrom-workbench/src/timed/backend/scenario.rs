@@ -16,7 +16,11 @@ use maelstrom::{
 };
 
 use crate::{
-    harness::{nemesis::Fault, node::node_seed, panics},
+    harness::{
+        nemesis::{Fault, NodeChange},
+        node::node_seed,
+        panics,
+    },
     timed::config::ClusterOptions,
 };
 
@@ -140,7 +144,7 @@ impl ScenarioRun {
             self.engines.iter().filter_map(Engine::deadline).min().and_then(|at| started_at.checked_add(at));
 
         if self.kind == ScriptKind::Setup
-            && let Some(fault) = self.faults.take().first()
+            && let Some(fault) = self.faults.borrow_mut().extract_if(.., |fault| !is_join(fault)).next()
         {
             return Some(Err(format!(
                 "the setup causes the fault `{}`, which only a scenario may do",
@@ -154,6 +158,11 @@ impl ScenarioRun {
             Ok(Poll::Ready(result)) => Some(result.map_err(|error| format!("the {noun} failed {error}"))),
             Err((location, message)) => Some(Err(format!("the {noun} panicked at {location}: {message}"))),
         }
+    }
+
+    /// Says that a change of a node which the script has asked for is impossible. `obstacle` begins with the node's name.
+    pub(crate) fn describe_impossible(&self, change: NodeChange, obstacle: &str) -> String {
+        format!("the {}'s `{}` is impossible: {obstacle}", self.kind.noun(), change.name())
     }
 
     pub(super) fn clients(&self) -> Range<usize> {
@@ -170,9 +179,14 @@ impl ScenarioRun {
     }
 
     /// Returns the faults of the last step, which come after its messages.
-    pub(super) fn take_faults(&self) -> Vec<Fault> {
+    pub(crate) fn take_faults(&self) -> Vec<Fault> {
         self.faults.take()
     }
+}
+
+/// Whether the step starts a spare node. That is the only step that a setup may make, since it harms no node.
+fn is_join(step: &Fault) -> bool {
+    matches!(step, Fault::Node(NodeChange::Join, _))
 }
 
 /// Runs scenarios until all have ended, or one fails. That does not drop the others, whose calls would seem to time out.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{BackendAction, Cluster, faults::copied_at};
+use super::{BackendAction, Cluster, faults::copied_at, phases::Phase};
 use crate::{
     base::layout::NodeChange,
     harness::{
@@ -24,7 +24,11 @@ impl Cluster<'_> {
     pub(crate) fn inject(&mut self, step: &Fault, actions: &mut Vec<BackendAction>) {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
-        self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
+
+        // A node that the setup starts is no fault, so it excuses no later error or silence.
+        if !matches!(self.phases.current, Phase::SetupScript { .. }) {
+            self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
+        }
         self.main_phase.follow(step, elapsed);
 
         match step {

@@ -91,7 +91,7 @@ impl Cluster<'_> {
             }
             Phase::Ready => {
                 self.transport.network.latency = self.config.latency;
-                self.main_phase.start = now;
+                self.main_phase.begin(now);
                 self.phases.current = Phase::Main;
             }
             Phase::Main if self.clients.is_live() => return false,
@@ -175,18 +175,25 @@ impl Cluster<'_> {
             return true;
         }
 
+        if self.main_phase.next_branch().is_some_and(|due| due <= time) {
+            self.begin_branch();
+            return true;
+        }
+
         let roster = &self.nodes.roster;
         let (now, jumped) = (self.now(), self.jumped());
-        let due = self.main_phase.take_op(
-            time,
-            |worker| self.clients.generator_context(worker, &self.config, roster),
-            |worker| Caller {
-                worker,
-                version: roster.version(worker % roster.len()),
-                unix_time: SIMULATED_EPOCH + now + jumped,
-            },
-        );
-        if let Some((worker, op)) = due {
+        let context = |worker| self.clients.generator_context(worker, &self.config, roster);
+        let caller = |worker| Caller {
+            worker,
+            version: roster.version(worker % roster.len()),
+            unix_time: SIMULATED_EPOCH + now + jumped,
+        };
+
+        if let Some((worker, op)) = self.main_phase.take_op_of_burst(time, context, caller) {
+            self.schedule_and_invoke(worker, op);
+            return true;
+        }
+        if let Some((worker, op)) = self.main_phase.take_op(time, context, caller) {
             match self.admission(worker, &op) {
                 Admission::Now => self.schedule_and_invoke(worker, op),
                 Admission::Later => self.main_phase.put_off(worker, op),
@@ -200,7 +207,9 @@ impl Cluster<'_> {
         }
 
         let is_over = self.main_phase.is_over(time) && !self.waits_for_scenario(time);
-        if is_over {
+        if is_over && self.config.variation.skips_recovery {
+            self.end_early();
+        } else if is_over {
             self.phases.begin_draining(&self.main_phase, &self.config, &mut self.recording);
         }
         is_over
@@ -249,7 +258,7 @@ impl Cluster<'_> {
         matches!(self.phases.current, Phase::SetupScript { .. }) || self.is_scenario_running()
     }
 
-    fn is_scenario_running(&self) -> bool {
+    pub(super) fn is_scenario_running(&self) -> bool {
         let is_scenario_left = || self.clients.scenario.as_ref().is_some_and(|scenario| !scenario.has_ended);
         self.config.scenario && self.phases.is_main() && is_scenario_left()
     }

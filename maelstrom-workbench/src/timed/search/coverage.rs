@@ -20,9 +20,13 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Coverage {
     strategies: Vec<StrategyRuns>,
-    /// The properties that have to hold sometimes, and those that did.
+    /// The properties that have to hold sometimes.
     sometimes: Vec<String>,
-    reached: BTreeSet<String>,
+    /// The number of runs and short runs in which each of them held.
+    reached: BTreeMap<String, usize>,
+    /// The number of branches in which each of them held.
+    reached_in_branches: BTreeMap<String, usize>,
+    branches: usize,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
     /// The number of runs whose verdict is unknown, apart from those that were excused or have ended early.
@@ -60,13 +64,19 @@ impl Coverage {
         if let Some(assumption) = run.early_end() {
             self.early_ends.add(assumption);
         }
-        self.reached.extend(run.reached.iter().cloned());
+        count_reached(&mut self.reached, run);
         self.handlers.add(&transcript.handlers);
     }
 
     pub(super) fn add_short_run(&mut self, strategy: &'static str, run: &Run, transcript: &Transcript) {
         *self.short_runs.entry(strategy).or_default() += 1;
-        self.reached.extend(run.reached.iter().cloned());
+        count_reached(&mut self.reached, run);
+        self.handlers.add(&transcript.handlers);
+    }
+
+    pub(super) fn add_branch(&mut self, run: &Run, transcript: &Transcript) {
+        self.branches += 1;
+        count_reached(&mut self.reached_in_branches, run);
         self.handlers.add(&transcript.handlers);
     }
 
@@ -114,7 +124,9 @@ impl Coverage {
     }
 
     pub(super) fn reached(&self) -> Vec<String> {
-        self.reached.iter().cloned().collect()
+        let names: BTreeSet<_> =
+            self.reached.keys().chain(self.reached_in_branches.keys()).cloned().collect();
+        names.into_iter().collect()
     }
 
     /// Returns the name of each strategy that suits the test, with the number of its runs. The short runs between them are left out.
@@ -125,7 +137,27 @@ impl Coverage {
 
     /// Returns the properties that have to hold [sometimes](crate::Simulation::sometimes), but held in no run.
     pub fn unmet_properties(&self) -> impl Iterator<Item = &str> {
-        self.sometimes.iter().filter(|name| !self.reached.contains(*name)).map(String::as_str)
+        self.sometimes.iter().filter(|name| self.times_reached(name) == [0, 0]).map(String::as_str)
+    }
+
+    /// Returns the number of runs, short ones included, and the number of branches in which a property held.
+    fn times_reached(&self, name: &str) -> [usize; 2] {
+        [&self.reached, &self.reached_in_branches].map(|counts| counts.get(name).copied().unwrap_or_default())
+    }
+
+    /// Writes a line for each property that held, with how often it did.
+    fn write_reached(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let runs = self.judged_runs() + self.short_runs.values().sum::<usize>() as u64;
+
+        for name in self.sometimes.iter().filter(|name| self.times_reached(name) != [0, 0]) {
+            let [in_runs, in_branches] = self.times_reached(name);
+
+            write!(f, "\n\"{name}\" held in {in_runs} of {runs} runs")?;
+            if self.branches > 0 {
+                write!(f, ", and in {in_branches} of {} branches", self.branches)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the handlers that no message, event or timer has reached at any node: `Type::method`, or
@@ -141,6 +173,13 @@ impl Coverage {
         let counts: Vec<String> =
             self.runs_by_strategy().map(|(name, runs)| format!("{runs} {name}")).collect();
         counts.join(", ")
+    }
+}
+
+fn count_reached(counts: &mut BTreeMap<String, usize>, run: &Run) {
+    // Two properties may have the same name.
+    for name in BTreeSet::from_iter(&run.reached) {
+        *counts.entry(name.clone()).or_default() += 1;
     }
 }
 
@@ -184,6 +223,7 @@ impl fmt::Display for Coverage {
             write!(f, "\n{line}")?;
         }
 
+        self.write_reached(f)?;
         let unmet: Vec<String> = self.unmet_properties().map(|name| format!("\"{name}\"")).collect();
         if !unmet.is_empty() {
             write!(f, "\nproperties that never held: {}", unmet.join(", "))?;

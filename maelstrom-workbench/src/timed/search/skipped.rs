@@ -16,14 +16,14 @@ pub(super) struct SkippedRuns(BTreeMap<u64, Skipped>);
 #[derive(Debug)]
 struct Skipped {
     seed: u64,
-    strategy: &'static str,
+    strategy: String,
     /// The checker that objects, and its cause. The explanations of one reason differ in their counts.
     reason: (String, Option<Cause>),
     explanation: String,
 }
 
 impl SkippedRuns {
-    pub(super) fn add(&mut self, number: u64, strategy: &'static str, run: &Run) {
+    pub(super) fn add(&mut self, number: u64, strategy: String, run: &Run) {
         let mut results = run.check_results.iter();
         let Some((checker, result)) = results.find(|(_, result)| result.verdict() != Verdict::Valid) else {
             return;

@@ -46,7 +46,7 @@ impl Strategy for AfterAck {
 
         let previous = controls.victim();
         let victim = controls.busiest();
-        if !controls.cut(victim, self.max_cut, self.kind_of_cut) {
+        if !controls.cut(victim, controls.scaled(self.max_cut), self.kind_of_cut) {
             return;
         }
         self.repeat_last_words(victim, controls);

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.
-const MAX_RATE: f64 = 1_000_000.0;
+pub(super) const MAX_RATE: f64 = 1_000_000.0;
 
 /// What a test lacks unless it [has a free load](Test::has_free_load).
 pub(super) const FREE_LOAD: &str = "a random load";
@@ -23,6 +23,8 @@ pub(super) const FREE_LOAD: &str = "a random load";
 pub(crate) struct Test {
     pub(crate) given: Conditions,
     pub(crate) tolerance: Tolerance,
+    /// The factor by which strategies multiply their durations.
+    pub(crate) time_scale: u32,
     pub(crate) nodes: usize,
     pub(crate) has_ordered_links: bool,
     /// Whether it leaves the number of clients open. Then each node has one.
@@ -49,6 +51,11 @@ pub(crate) struct Conditions {
 }
 
 impl Test {
+    /// Converts milliseconds at time scale 1 to a duration at the test's scale.
+    pub(super) fn scaled_ms(&self, millis: u64) -> Duration {
+        Duration::from_millis(millis) * self.time_scale
+    }
+
     /// Whether late messages may overtake each other, although the test has no fault that says so.
     pub(crate) fn may_add_overtaking(&self) -> bool {
         !self.has_ordered_links && !self.tolerance.has_reordering() && self.tolerance.has(FaultKind::Hold)
@@ -81,7 +88,7 @@ impl Test {
 
         let mut conditions = self.under_strategy(strategy);
         let share = random.one_of(&[0.0, 0.0, 0.5]);
-        let interval = Duration::from_millis(random.one_of(&[150, 600, 2_500]));
+        let interval = self.scaled_ms(random.one_of(&[150, 600, 2_500]));
         for fault in self.tolerance.faults().iter().filter(|fault| !is_controlled(fault)) {
             if random.fraction() < share {
                 conditions.set(fault.interval_at_most(interval));

@@ -41,11 +41,11 @@ impl Strategy for LateCopies {
 
     fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
         match event {
-            Stimulus::Start => controls.set_alarm(MAX_WAIT),
+            Stimulus::Start => controls.set_alarm(controls.scaled(MAX_WAIT)),
             Stimulus::Alarm => {
                 let busiest = controls.busiest();
-                controls.cut(busiest, MAX_CUT, FaultKind::Partition);
-                controls.set_alarm(MAX_WAIT);
+                controls.cut(busiest, controls.scaled(MAX_CUT), FaultKind::Partition);
+                controls.set_alarm(controls.scaled(MAX_WAIT));
             }
             Stimulus::Request { node } if controls.victim() == Some(node) && controls.random().coin() => {
                 self.replay(node, controls);

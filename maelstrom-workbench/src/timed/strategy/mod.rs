@@ -7,12 +7,16 @@
 //!
 //! A strategy may put off any operation, but leaves out only the operations that the workload calls optional.
 //!
-//! A steps file names a run by its strategy and its seed, so such files rely on what each strategy draws.
+//! The durations in a strategy are those of time scale 1. It multiplies them by the run's scale, with [`Test::scaled_ms`] or [`Controls::scaled`].
+//!
+//! A steps file without a schedule names its run by a strategy and a seed, so such files rely on what each strategy draws at time scale 1.
 
 mod after_ack;
 mod aims;
 mod before_reply;
+mod branch;
 mod conditions;
+mod continuation;
 mod controls;
 mod handover;
 mod late_copies;
@@ -21,6 +25,7 @@ mod news;
 mod plain;
 mod priorities;
 mod reactor;
+mod spec;
 mod stragglers;
 mod swarm;
 mod time_scales;
@@ -31,6 +36,7 @@ use self::controls::Controls;
 pub(crate) use self::{
     after_ack::AFTER_ACK,
     before_reply::BEFORE_REPLY,
+    branch::{Branch, Branches, Burst},
     conditions::{Conditions, Test},
     handover::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS},
     late_copies::LATE_COPIES,
@@ -38,6 +44,7 @@ pub(crate) use self::{
     plain::PLAIN,
     priorities::PRIORITIES,
     reactor::{Admission, Reactor, Surroundings},
+    spec::{BranchPoint, MAX_TIME_SCALE, StrategySpec},
     stragglers::{OVERTAKING, STRAGGLERS},
     swarm::SWARM,
     time_scales::TIME_SCALES,
@@ -187,6 +194,6 @@ pub(crate) const ALL: [&Named; 17] = [
 ];
 
 /// Returns the strategy with this name.
-pub(crate) fn named(name: &str) -> Option<&'static Named> {
+fn named(name: &str) -> Option<&'static Named> {
     ALL.into_iter().find(|strategy| strategy.name == name)
 }

@@ -62,14 +62,14 @@ impl Strategy for NewLeader {
         match event {
             Stimulus::Start => {
                 controls.leave_bare_majority();
-                controls.set_alarm(MAX_QUIET);
+                controls.set_alarm(controls.scaled(MAX_QUIET));
             }
             Stimulus::Alarm => {
                 if controls.victim().is_none() {
                     let busiest = controls.busiest();
-                    controls.cut(busiest, MAX_CUT, FaultKind::Partition);
+                    controls.cut(busiest, controls.scaled(MAX_CUT), FaultKind::Partition);
                 }
-                controls.set_alarm(MAX_QUIET);
+                controls.set_alarm(controls.scaled(MAX_QUIET));
             }
             Stimulus::Arrival { node, .. } => {
                 self.heard.insert(node, now);
@@ -77,16 +77,16 @@ impl Strategy for NewLeader {
             Stimulus::Message { node, peer, line } => {
                 let is_reaction = self.heard.get(&node).is_some_and(|heard| now <= *heard + REACTION_TIME);
 
-                if self.is_new_broadcast(now, node, peer, line) && is_reaction {
+                if self.is_new_broadcast(node, peer, line, controls) && is_reaction {
                     self.awaits_success = true;
                     if controls.random().coin() {
-                        controls.cut(node, MAX_CUT, FaultKind::Partition);
+                        controls.cut(node, controls.scaled(MAX_CUT), FaultKind::Partition);
                     }
                 }
             }
             Stimulus::Success { node, .. } if self.awaits_success => {
                 self.awaits_success = false;
-                controls.cut(node, MAX_CUT, FaultKind::Partition);
+                controls.cut(node, controls.scaled(MAX_CUT), FaultKind::Partition);
             }
             Stimulus::Success { .. }
             | Stimulus::Denial { .. }
@@ -102,11 +102,12 @@ impl Strategy for NewLeader {
 
 impl NewLeader {
     /// Notes a message. Returns whether it is the second of a new broadcast.
-    fn is_new_broadcast(&mut self, time: Duration, node: usize, peer: usize, line: &str) -> bool {
+    fn is_new_broadcast(&mut self, node: usize, peer: usize, line: &str, controls: &Controls<'_>) -> bool {
+        let time = controls.now();
         let key = (node, hash(message_kind(line).as_bytes()));
         let previous = self.sent.get(&key);
 
-        let is_new = previous.is_none_or(|previous| time > previous.time + PAUSE);
+        let is_new = previous.is_none_or(|previous| time > previous.time + controls.scaled(PAUSE));
         let is_second =
             previous.is_some_and(|first| first.is_new && first.time == time && first.peer != peer);
 

@@ -4,6 +4,7 @@ use std::{collections::HashMap, time::Duration};
 
 use foldhash::fast::FixedState;
 
+use super::Controls;
 use crate::base::{journal::message_kind, random::hash};
 
 /// The time without a message of some kind on a link after which the next one is news.
@@ -41,9 +42,9 @@ impl Sighting {
 
 impl News {
     /// Notes a message. Returns whether it is news.
-    pub(super) fn add(&mut self, message: Sighting) -> bool {
+    pub(super) fn add(&mut self, message: Sighting, controls: &Controls<'_>) -> bool {
         let previous = self.last.insert((message.node, message.peer, message.kind), message.time);
-        let is_news = previous.is_none_or(|previous| message.time > previous + PAUSE);
+        let is_news = previous.is_none_or(|previous| message.time > previous + controls.scaled(PAUSE));
 
         if is_news {
             self.by_node.entry(message.node).or_default().push(message);

@@ -113,7 +113,7 @@ impl Strategy for Priorities {
 
 impl Priorities {
     fn send(&mut self, message: Sighting, controls: &mut Controls<'_>) {
-        let is_news = self.sent.add(message);
+        let is_news = self.sent.add(message, controls);
 
         if is_news && matches!(self.stage, Stage::Attempt) && self.minority().contains(&message.node) {
             // It may displace any node.
@@ -126,7 +126,7 @@ impl Priorities {
     }
 
     fn arrive(&mut self, message: Sighting, controls: &mut Controls<'_>) {
-        if !self.arrived.add(message) {
+        if !self.arrived.add(message, controls) {
             return;
         }
 
@@ -178,13 +178,14 @@ impl Priorities {
     /// Cuts off the nodes that now have the lowest priorities, as far as they tolerate it.
     fn begin(&mut self, stage: Stage, controls: &mut Controls<'_>) {
         self.stage = stage;
-        self.deadline = controls.now() + self.patience;
-        controls.set_alarm_after(self.patience);
+        let max_length = controls.scaled(self.patience);
+        self.deadline = controls.now() + max_length;
+        controls.set_alarm_after(max_length);
 
         controls.heal();
         for node in self.minority() {
-            if !controls.take_away(*node, FaultKind::Partition, self.patience) {
-                controls.take_away(*node, FaultKind::Hold, self.patience);
+            if !controls.take_away(*node, FaultKind::Partition, max_length) {
+                controls.take_away(*node, FaultKind::Hold, max_length);
             }
         }
     }

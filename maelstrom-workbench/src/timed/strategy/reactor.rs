@@ -5,8 +5,9 @@ use std::{ops::Range, time::Duration};
 use smol_str::SmolStr;
 
 use super::{
-    Offer, Steering, Stimulus, Strategy,
+    Branch, Offer, Steering, Stimulus, Strategy,
     aims::Aims,
+    continuation::Continuation,
     controls::{Controls, Order, State},
 };
 use crate::{
@@ -37,6 +38,7 @@ pub(crate) struct Surroundings<'r> {
     /// The time of the main phase since which all nodes are up; `None` while one is not.
     pub(crate) all_up_since: Option<Duration>,
     pub(crate) latency: Latency,
+    pub(crate) time_scale: u32,
     pub(crate) names: &'r [String],
     pub(crate) roster: &'r Roster,
     /// The inboxes are missing unless copies may arrive late.
@@ -66,6 +68,20 @@ impl Reactor {
         state.awaited_lateness = steering.awaited_lateness;
 
         Self { strategy, state, has_started: false, has_reads: false, aims: Aims::new(time.start) }
+    }
+
+    /// Creates the reactor of a branch. `seed` is that of the run.
+    pub(crate) fn of_branch(branch: &Branch, tolerance: Tolerance, seed: u64) -> Self {
+        let mut random = Streams::new(seed).stream(&format!("branch.{}", branch.point.seed));
+        let strategy = Box::new(Continuation::draw(branch, &mut random));
+        let state = State::new(tolerance, branch.end, random);
+
+        Self { strategy, state, has_started: false, has_reads: false, aims: Aims::new(branch.point.time) }
+    }
+
+    /// Takes over the faults that another strategy or a nemesis has begun, each with the time at which it began.
+    pub(crate) fn adopt(&mut self, active: Vec<(Fault, Duration)>, run: Surroundings<'_>) {
+        Controls::new(&mut self.state, run).adopt(active);
     }
 
     /// Draws all further choices from another seed.

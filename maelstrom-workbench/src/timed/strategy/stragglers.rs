@@ -50,17 +50,18 @@ fn draw(named: &'static Named, random: &mut Stream) -> Box<dyn Strategy> {
 
 impl Strategy for Stragglers {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        let time_limit = test.given.time_limit.min(Duration::from_secs(random.one_of(&[3, 10])));
+        let time_limit = test.given.time_limit.min(test.scaled_ms(random.one_of(&[3_000, 10_000])));
         let mut conditions = Conditions { time_limit, ..test.under_strategy(self.named) };
         let mut steering = test.steering(self.named);
 
         // Some bugs also need a node to be gone, but other faults hide some races.
         if random.coin() {
-            let interval = Duration::from_millis(random.one_of(&[150, 600, 2_500]));
-            for fault in test.tolerance.faults_beside_late_messages(self.max_lateness) {
+            let interval = test.scaled_ms(random.one_of(&[150, 600, 2_500]));
+            let max_lateness = self.max_lateness * test.time_scale;
+            for fault in test.tolerance.faults_beside_late_messages(max_lateness) {
                 conditions.set(fault.interval_at_most(interval));
             }
-            steering.awaited_lateness = test.tolerance.calm_recovery().map(|_| self.max_lateness);
+            steering.awaited_lateness = test.tolerance.calm_recovery().map(|_| max_lateness);
         }
 
         if self.named == OVERTAKING {
@@ -75,7 +76,8 @@ impl Strategy for Stragglers {
     }
 
     fn fate(&mut self, link: [usize; 2], controls: &mut Controls<'_>) -> Option<Fate> {
-        if controls.chance(self.share) { controls.make_late(link, self.max_lateness) } else { None }
+        let max_lateness = controls.scaled(self.max_lateness);
+        if controls.chance(self.share) { controls.make_late(link, max_lateness) } else { None }
     }
 }
 

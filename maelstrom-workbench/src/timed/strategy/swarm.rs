@@ -1,7 +1,5 @@
 //! Swarm testing: A. Groce et al., "Swarm Testing", 2012.
 
-use std::time::Duration;
-
 use super::{Conditions, Named, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::Nemesis};
 
@@ -9,8 +7,6 @@ pub(crate) const SWARM: &Named = &Named { name: "swarm", lack: |_| None, draw: |
 
 /// Draws the faults and the load of each run. Some bugs need several faults at once, others many operations at once, and
 /// others a cluster that makes progress. No single mix finds all.
-///
-/// Steps files name its runs by their seeds, so what it draws must not change.
 struct Swarm;
 
 impl Strategy for Swarm {
@@ -24,7 +20,7 @@ impl Strategy for Swarm {
             _ => all.collect(),
         };
 
-        let interval = Duration::from_millis(random.one_of(&[30, 150, 600, 2_500]));
+        let interval = test.scaled_ms(random.one_of(&[30, 150, 600, 2_500]));
         let mut conditions = Conditions { nemeses: Vec::new(), steering: None, ..test.given };
         for fault in faults {
             conditions.set(fault.interval_at_most(interval));

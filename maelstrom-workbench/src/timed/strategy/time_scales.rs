@@ -2,15 +2,13 @@
 //!
 //! `swarm` and `stragglers` give all faults of a run one interval. So either their stalls are short, or their restarts are rare.
 
-use std::time::Duration;
-
 use super::{Conditions, Named, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const TIME_SCALES: &Named = &Named { name: "time-scales", lack, draw: |_| Box::new(TimeScales) };
 
 /// A few of the longest stalls fit into this time.
-const MAX_LENGTH: Duration = Duration::from_secs(20);
+const MAX_LENGTH_MS: u64 = 20_000;
 
 struct TimeScales;
 
@@ -20,12 +18,12 @@ fn lack(test: &Test) -> Option<&'static str> {
 
 impl Strategy for TimeScales {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        let time_limit = test.given.time_limit.min(MAX_LENGTH);
+        let time_limit = test.given.time_limit.min(test.scaled_ms(MAX_LENGTH_MS));
         let mut conditions = Conditions { nemeses: Vec::new(), steering: None, time_limit, ..test.given };
 
         for fault in test.tolerance.faults() {
             if let Some(millis) = random.one_of(intervals_ms(fault.kind)) {
-                conditions.set(fault.interval_at_most(Duration::from_millis(millis)));
+                conditions.set(fault.interval_at_most(test.scaled_ms(millis)));
             }
         }
         conditions

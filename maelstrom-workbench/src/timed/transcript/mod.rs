@@ -5,6 +5,7 @@ mod entry;
 use std::{fmt, sync::Arc};
 
 pub(crate) use self::entry::{Actor, Beginning, Description, Digest, Ending, EngineStep, Transcribed};
+use super::feedback::Feedback;
 use crate::harness::{handler_coverage::HandlerCoverage, record::Run};
 
 /// The number of steps that have a digest of their own, of 8 bytes. Later ones are part of that of the end.
@@ -16,6 +17,7 @@ pub struct Transcript {
     digests: Arc<Vec<Digest>>,
     /// Empty unless it is a run of a search.
     pub(crate) handlers: HandlerCoverage,
+    pub(crate) feedback: Feedback,
 }
 
 /// Writes the transcript of a run in progress. In a rerun, it also compares each step with that of the first run.
@@ -30,6 +32,7 @@ pub struct Transcriber {
     is_stopped: bool,
     /// Only a run of a search has them. Whoever starts its nodes fills them in.
     pub(crate) handlers: Option<HandlerCoverage>,
+    pub(crate) feedback: Feedback,
 }
 
 #[derive(Debug)]
@@ -104,8 +107,11 @@ impl Transcriber {
         let ending = Ending(run);
         self.push(ending.digest().and(self.rest), &ending);
 
-        let transcript =
-            Transcript { digests: Arc::new(self.digests), handlers: self.handlers.unwrap_or_default() };
+        let transcript = Transcript {
+            digests: Arc::new(self.digests),
+            handlers: self.handlers.unwrap_or_default(),
+            feedback: self.feedback,
+        };
         (transcript, self.found.map(|found| *found))
     }
 

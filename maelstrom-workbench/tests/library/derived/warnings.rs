@@ -112,7 +112,7 @@ fn each_doubt_names_its_handler() {
         `mail/decline` takes `&mut self`, but never changed a durable field. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/decline")` accepts that
         `mail/find_none` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/find_none")` accepts that
         `mail/refuse` has replied only with `false` or `None`. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/refuse")` accepts that
-        `mail/archive` never succeeded; 414 of its 414 calls ended with error 14 (abort): it is too early. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/archive")` accepts that
+        `mail/archive` never succeeded; 372 of its 374 calls ended with error 14 (abort): it is too early. It may need a series of other calls before it: add runs, or a `.load(…)` that makes them. `.allow_untested("mail/archive")` accepts that
         `office.mirror` never ran: add runs, or `.nodes(3)` if peers send its message. `.allow_untested("office.mirror")` accepts that"#]].assert_eq(&shown.join("\n"));
 }
 

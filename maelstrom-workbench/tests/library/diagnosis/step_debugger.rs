@@ -10,6 +10,7 @@ use std::{
     path::PathBuf,
     process::{Child, Command, Stdio},
     thread,
+    time::Duration,
 };
 
 use expect_test::expect;
@@ -281,6 +282,25 @@ fn the_shrunk_run_opens_and_saved_steps_resume_their_own_run() {
     // Saved steps may continue the original run.
     let page = resume("the run of seed 0 is left after 3000000000 ns, with a client for each caller\n");
     assert!(operations(&page) > 2);
+}
+
+#[test]
+fn the_saved_steps_of_a_branch_replay_by_their_schedule() {
+    if is_child() {
+        let branch = election().diagnosis_time(Duration::ZERO).strategy("swarm/x3/1000000-0-1");
+        return branch.find(100).assert_valid();
+    }
+
+    let debugger = Debugger::open("1");
+    let page = debugger.act(&debugger.first_page(), "nominate", "deliver");
+
+    let saved = fs::read_to_string(&debugger.steps).unwrap();
+    assert!(saved.contains("\nthe run of seed ") && saved.contains("\nits schedule is "), "{saved}");
+
+    // The test need not know the strategy, and its own faults make no difference.
+    let replay = election().nemesis(Nemesis::pauses()).in_order(&saved);
+    assert_eq!(replay.to_string(), election().in_order(&saved).to_string());
+    assert_eq!(json!(replay.verdict().to_string()), page["verdict"], "{replay}");
 }
 
 #[test]

@@ -273,6 +273,13 @@ fn a_setup_that_fails_says_so_in_every_mode() {
             }),
             "the setup causes the fault `kill`, which only a scenario may do",
         ),
+        (
+            without_setup(false).setup(async |cluster| {
+                cluster.join("n1").await;
+                Ok(())
+            }),
+            "the setup's `join` is impossible: n1 is a member already",
+        ),
     ];
 
     for (test, text) in tests {
@@ -282,6 +289,36 @@ fn a_setup_that_fails_says_so_in_every_mode() {
         assert_eq!(verdicts(&test), [Verdict::Invalid; 3], "{text}");
         assert!(of_run.contains(text) && of_check.contains(text), "{of_run}\n{of_check}");
     }
+}
+
+/// Returns a cluster of one node, to which the setup adds a second one. Both then serve the load.
+fn grown(caches: bool) -> Simulation<Store> {
+    without_setup(caches).nodes(1).spare_nodes("n", 1).setup(async |cluster| {
+        cluster.join("n1").await;
+        cluster.sleep(ms(400)).await;
+        Ok(cluster.client("n1").write(9).await?)
+    })
+}
+
+#[test]
+fn a_setup_may_start_a_spare_node_in_every_mode() {
+    assert_eq!(verdicts(&grown(false)), [Verdict::Valid; 3]);
+    assert_eq!(verdicts(&grown(true)), [Verdict::Invalid; 3]);
+
+    let run = grown(false).run_seed(0);
+    assert_eq!(run.all_warnings(), [""; 0]);
+    assert!(!run.schedule.steps.iter().any(maelstrom_workbench::Step::is_fault));
+
+    let shrunk = grown(true).shrink(0).unwrap();
+    assert_eq!(grown(true).schedule(shrunk.run.schedule).run().verdict(), Verdict::Invalid);
+}
+
+#[test]
+fn a_node_that_the_setup_has_started_leaves_the_bound_on_joins_unspent() {
+    let test = grown(false).spare_nodes("n", 2).sometimes("three nodes are up", |nodes| nodes.len() == 3);
+    let verdict = |joins| test.every_order(Bounds::default().operations(1).joins(joins)).verdict();
+
+    assert_eq!([verdict(0), verdict(1)], [Verdict::Unknown, Verdict::Valid]);
 }
 
 #[test]

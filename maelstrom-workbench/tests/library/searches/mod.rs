@@ -1,6 +1,7 @@
 //! The search for rare failures.
 
 mod after_scenarios;
+mod branches;
 mod excuses;
 mod exploring;
 mod final_checks;
@@ -12,4 +13,5 @@ mod lost_replies;
 mod overload;
 mod search;
 mod stragglers;
+mod time_scale;
 mod tolerance;

@@ -31,7 +31,7 @@ fn a_search_adds_the_faults_that_nodes_are_said_to_survive() {
 }
 
 #[test]
-#[should_panic = "reproduce: `.seeds(14..15).strategy(\"swarm\").find(1)` at "]
+#[should_panic = "reproduce: `.seeds(9..10).strategy(\"swarm\").find(1)` at "]
 fn a_failing_search_says_how_to_reproduce_the_run() {
     simulation().survives([Nemesis::loss()]).find(30).assert_valid();
 }
@@ -58,13 +58,14 @@ fn a_search_that_finds_nothing_says_what_it_has_covered() {
     assert_eq!(
         coverage.to_string().lines().collect::<Vec<_>>(),
         [
-            "runs by strategy: 11 plain, 3 swarm, 2 after-ack, 1 new-leader, 1 late-message, 1 lone-writes, \
-             3 priorities",
-            "between them: 24 short runs (24 stragglers)",
+            "runs by strategy: 3 plain, 5 swarm, 3 after-ack, 2 new-leader, 2 late-message, 2 lone-writes, \
+             5 priorities",
+            "between them: 22 short runs (22 stragglers)",
             "not used: late-copies, for lack of nodes that survive duplication",
             "not used: amnesia and before-reply, for lack of nodes that survive kills",
             "not used: gaps, for lack of nodes that survive partitions",
             "every handler ran",
+            "\"a node is up\" held in 44 of 44 runs, and in 21 of 21 branches",
             "properties that never held: \"pigs fly\"",
         ]
     );

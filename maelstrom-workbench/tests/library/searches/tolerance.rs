@@ -67,6 +67,27 @@ fn a_search_delays_no_message_for_longer_than_the_test_allows() {
     assert_eq!(punctual(ms(26)).max_delay(ms(40)).find(60).verdict(), Verdict::Invalid);
 }
 
+/// Adds a property that becomes true in every fifth step, so that a search branches at arbitrary moments.
+fn with_branches<N: maelstrom::Node>(test: Simulation<N>) -> Simulation<N> {
+    test.sometimes_in_cluster("it is a fifth step", |cluster| {
+        let mut steps = cluster.memory::<u64>();
+        *steps += 1;
+        steps.is_multiple_of(5)
+    })
+}
+
+#[test]
+fn a_branch_adds_no_lateness_to_a_hold() {
+    let holds = Nemesis::holds().interval(ms(50));
+
+    for bounded in [punctual(ms(110)).nemesis(holds), punctual(ms(110)).max_delay(ms(100))] {
+        let report = with_branches(bounded).explore(40);
+
+        report.assert_valid();
+        assert!(report.coverage().unwrap().to_string().contains(" branches"));
+    }
+}
+
 #[test]
 fn delays_can_be_excluded_from_a_search() {
     let report = punctual(ms(10)).max_delay(Duration::ZERO).find(60);
@@ -209,6 +230,13 @@ fn the_holds_of_a_search_leave_a_cluster_its_time_to_recover() {
 }
 
 #[test]
+fn the_late_messages_of_a_branch_leave_a_cluster_its_time_to_recover() {
+    for fault in [kills(), Nemesis::disk_losses().interval(ms(500))] {
+        with_branches(set(Flaw::None).nodes(2).survives([fault])).explore(40).assert_valid();
+    }
+}
+
+#[test]
 fn shrinking_keeps_the_share_of_nodes_that_a_fault_hits() {
     for fault in [kills(), Nemesis::disk_losses().interval(ms(500))] {
         for shrunk in shrunk_runs(|flaw| set(flaw).nodes(5).nemesis(fault), Flaw::AnswersEarly) {
@@ -347,7 +375,7 @@ fn deep_every_run_of_a_search_a_turning_point_and_shrinking_keeps_to_the_declare
 
     let seed = (0..50).find(|seed| watched.shrink(*seed).is_some()).unwrap();
     watched.turning_point(seed);
-    assert!(watched.seeds(seed + 1..seed + 2).find(100).shrink().is_some());
+    assert!(with_branches(watched).seeds(seed + 1..seed + 2).find(100).shrink().is_some());
 
     assert_eq!(*breaches.lock().unwrap(), BTreeSet::new());
     assert!(kills_seen.load(Ordering::Relaxed) > 200);

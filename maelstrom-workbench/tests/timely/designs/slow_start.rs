@@ -19,6 +19,7 @@ const LATE_END: u32 = 4;
 #[derive(Debug, Hash)]
 struct Member {
     active_rounds: Range<u32>,
+    round_length: Duration,
     round: u32,
     values: BTreeSet<u64>,
 }
@@ -26,9 +27,10 @@ struct Member {
 #[maelstrom::node]
 impl Member {
     #[init]
-    fn new(ctx: &Context<Self>, active_rounds: Range<u32>) -> Self {
-        ctx.after(ROUND, MemberEvent::Gossip);
-        Self { active_rounds, round: 0, values: BTreeSet::new() }
+    fn new(ctx: &Context<Self>, settings: (Range<u32>, Duration)) -> Self {
+        let (active_rounds, round_length) = settings;
+        ctx.after(round_length, MemberEvent::Gossip);
+        Self { active_rounds, round_length, round: 0, values: BTreeSet::new() }
     }
 
     #[rpc]
@@ -44,7 +46,7 @@ impl Member {
 
         // Counting on would only add states.
         self.round = LATE_BEGINNING.min(self.round + 1);
-        ctx.after(ROUND, MemberEvent::Gossip);
+        ctx.after(self.round_length, MemberEvent::Gossip);
     }
 
     #[message]
@@ -54,20 +56,23 @@ impl Member {
 }
 
 pub(super) fn test_of_liveness(setting: &Setting) -> Box<dyn Test> {
+    let round = ROUND * setting.scale;
     let test = Simulation::<Member>::without_model()
-        .config(|_| LATE_BEGINNING..u32::MAX)
+        .config(move |_| (LATE_BEGINNING..u32::MAX, round))
         .eventually("all agree", |nodes| nodes.iter().all(|node| node.values == nodes[0].values));
 
     complete(setting, test)
 }
 
 pub(super) fn test_of_silence(setting: &Setting) -> Box<dyn Test> {
-    let test =
-        Simulation::<Member>::without_model().config(|_| 0..LATE_END).falls_silent(ROUND + setting.margin);
+    let round = ROUND * setting.scale;
+    let test = Simulation::<Member>::without_model()
+        .config(move |_| (0..LATE_END, round))
+        .falls_silent(round + setting.margin);
     complete(setting, test)
 }
 
 fn complete(setting: &Setting, test: Simulation<Member>) -> Box<dyn Test> {
-    let test = test.nodes(setting.nodes).rate(1.0);
-    setting.complete_lasting(TIME_LIMIT, test, |member, random| member.add(random.below(3)))
+    let test = test.nodes(setting.nodes).rate(1.0 / f64::from(setting.scale));
+    setting.complete_lasting(TIME_LIMIT * setting.scale, test, |member, random| member.add(random.below(3)))
 }

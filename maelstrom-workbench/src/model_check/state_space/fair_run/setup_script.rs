@@ -6,8 +6,9 @@ use maelstrom::engine::Output;
 
 use super::{FairRun, Stop};
 use crate::{
+    harness::nemesis::Fault,
     model_check::{
-        Action, doubt::SearchLimit, messages::Role, participant::Failure, setup::SETUP_CLIENT,
+        Action, NodeIndex, doubt::SearchLimit, messages::Role, participant::Failure, setup::SETUP_CLIENT,
         violation::Defect,
     },
     timed::{
@@ -57,6 +58,8 @@ impl FairRun<'_> {
             calls += self.send_calls(&mut script)?;
             self.time_out_calls(|msg_id| result.is_none() && script.awaits_reply(0, msg_id))?;
 
+            self.start_spare_nodes(&script)?;
+
             if let Some(result) = result {
                 return result.map_err(failure);
             }
@@ -93,6 +96,24 @@ impl FairRun<'_> {
             self.deliver(Action::Request(request), request)?;
         }
         Ok(output.lines.len())
+    }
+
+    /// Starts the nodes that have joined in the script's last step.
+    fn start_spare_nodes(&mut self, script: &ScenarioRun) -> Result<(), Stop> {
+        for (change, node) in script.take_faults().iter().filter_map(Fault::node_change) {
+            if let Some(obstacle) = self.space.servers.rosters.get(self.state.roster).obstacle(change, node) {
+                let name = &self.space.setup.nodes()[node];
+                return Err(failure(script.describe_impossible(change, &format!("{name} {obstacle}"))));
+            }
+
+            let node = NodeIndex::new(node);
+            let outcome = self.outcome_at(node);
+
+            self.scheduler.node_times[node.index()] = self.now();
+            self.space.join_in_setup(&mut self.state, node, outcome);
+            self.check_step(Action::Change(change, node))?;
+        }
+        Ok(())
     }
 
     fn time_out_calls(&mut self, is_awaited: impl Fn(u64) -> bool) -> Result<(), Stop> {

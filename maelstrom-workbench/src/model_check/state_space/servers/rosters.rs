@@ -29,6 +29,7 @@ pub(crate) struct Rosters {
 struct Key {
     roster: Roster,
     left: [Allowance; CHANGES],
+    may_kill: bool,
 }
 
 struct Entry {
@@ -51,7 +52,7 @@ impl Rosters {
         };
 
         let left = std::array::from_fn(|index| Allowance::new(bounds.of_change(NodeChange::ALL[index])));
-        rosters.intern(Key { roster, left });
+        rosters.intern(Key { roster, left, may_kill: true });
         rosters
     }
 
@@ -81,6 +82,7 @@ impl Rosters {
         key.left[change as usize].spend();
 
         if self.bounds.has_single_outage() {
+            key.may_kill = false;
             let is_outage = |change| matches!(change, NodeChange::DiskLoss | NodeChange::Leave);
 
             for &other in NodeChange::ALL.iter().filter(|other| is_outage(change) || is_outage(**other)) {
@@ -91,6 +93,13 @@ impl Rosters {
         let next = self.intern(key);
         self.after_change.insert((id, change, node), next);
         next
+    }
+
+    /// Returns the roster after the test's setup has started a spare node, which counts towards no bound.
+    pub(crate) fn after_join_in_setup(&mut self, id: RosterId, node: NodeIndex) -> RosterId {
+        let mut key = self.all[id.index()].key.clone();
+        key.roster.apply(NodeChange::Join, node.index());
+        self.intern(key)
     }
 
     /// Whether any state has allowed this change.
@@ -112,8 +121,7 @@ impl Rosters {
         let targets = key.roster.members().filter(|node| key.roster.has_role(*node, self.bounds.faults_at));
         let targets = targets.filter(|node| self.may_hit(FaultKind::Kill, &key.roster, *node));
 
-        let may_kill = self.all.is_empty() || !self.bounds.has_single_outage();
-        let targets = targets.filter(|_| may_kill).map(NodeIndex::new).collect();
+        let targets = targets.filter(|_| key.may_kill).map(NodeIndex::new).collect();
 
         let mut possible = Vec::new();
         for &change in NodeChange::ALL.iter().filter(|change| key.left[**change as usize].is_left()) {

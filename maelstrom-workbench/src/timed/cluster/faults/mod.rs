@@ -128,7 +128,7 @@ impl Faults {
         network: &Network,
     ) -> Vec<Diagnostic> {
         // A strategy is free to leave faults out.
-        if config.variation.steering.is_some() {
+        if config.is_steered() {
             return Vec::new();
         }
         self.effects.unused(&config.nemeses, config.schedule.is_some(), &config.nodes, roster, network)

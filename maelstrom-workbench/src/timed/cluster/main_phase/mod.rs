@@ -1,8 +1,9 @@
 //! The operations and faults of the main phase, with their times: drawn from the seed, or given by a schedule.
 //!
 //! `workers.rs` chooses the worker for an operation, `recovery_clock.rs` gives the cluster time between faults, and
-//! `stimulus.rs` says what a message means for the strategy of a search.
+//! `stimulus.rs` says what a message means for the strategy of a search. `branching.rs` lets a branch take over the phase.
 
+mod branching;
 mod recovery_clock;
 pub(super) mod stimulus;
 mod workers;
@@ -14,7 +15,7 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
-use self::{recovery_clock::RecoveryClock, workers::FreeWorkers};
+use self::{branching::PendingBurst, recovery_clock::RecoveryClock, workers::FreeWorkers};
 use crate::{
     base::{
         history::Operation,
@@ -31,7 +32,7 @@ use crate::{
     timed::{
         cluster::earlier,
         config::ClusterOptions,
-        strategy::{Reactor, Surroundings},
+        strategy::{Branch, Reactor, Surroundings},
     },
 };
 
@@ -56,6 +57,12 @@ pub(crate) struct MainPhase {
     first_fault: Option<Duration>,
     /// See [`RunRules`](crate::timed::config::RunRules).
     kills_take_turns: bool,
+    /// The branches that have yet to take over.
+    branches: VecDeque<Branch>,
+    /// Whether scenarios are still running. No branch takes over until they have ended.
+    has_running_scenarios: bool,
+    /// The operations that the current branch has yet to add to the load.
+    burst: Option<Box<PendingBurst>>,
     rate: f64,
     time_limit: Duration,
     /// The time until which it lasts even without operations and faults.
@@ -98,6 +105,9 @@ impl MainPhase {
         workload: &dyn Workload,
         streams: Streams,
     ) -> Self {
+        let branches = config.variation.branches.iter().flat_map(|branches| branches.list.clone()).collect();
+        let config = &*config.trunk();
+
         let (ops, faults) = if let Some(schedule) = config.schedule.as_deref() {
             scheduled(schedule, config.concurrency)
         } else {
@@ -130,6 +140,9 @@ impl MainPhase {
             faults,
             first_fault: None,
             kills_take_turns: config.rules().kills_take_turns,
+            branches,
+            has_running_scenarios: config.scenario,
+            burst: None,
             rate: config.rate,
             time_limit: config.time_limit,
             idle_until: scheduled_end.or(without_load).unwrap_or_default(),
@@ -144,11 +157,19 @@ impl MainPhase {
         phase
     }
 
+    /// Begins the phase. A node that has joined in the setup does not delay the first kill.
+    pub(crate) fn begin(&mut self, now: Duration) {
+        self.start = now;
+        self.set_all_up_since(self.recovery.since().map(|_| Duration::ZERO));
+    }
+
     /// Replaces the test's own faults by those of a search, if that has waited for the scenarios.
     pub(crate) fn follow_scenarios(&mut self, config: &ClusterOptions, elapsed: Duration) {
+        self.has_running_scenarios = false;
+
         if config.variation.during_scenarios.is_some() {
             self.faults.extend(self.generators.iter().filter_map(|it| Some((elapsed, it.end()?))));
-            self.begin_faults(config, elapsed + HANDOVER);
+            self.begin_faults(&config.trunk(), elapsed + HANDOVER);
         }
     }
 
@@ -218,6 +239,7 @@ impl MainPhase {
             start: self.start,
             all_up_since: self.recovery.since(),
             latency: config.latency,
+            time_scale: config.variation.time_scale.unwrap_or(1),
             names: &config.nodes,
             roster,
             inboxes,
@@ -266,7 +288,7 @@ impl MainPhase {
         let is_copy = |step: &Fault| matches!(step, Fault::Message(MessageFault { fate: Fate::Copy(_), .. }));
         let by_strategy = config.variation.steering.is_some()
             && config.schedule.is_none()
-            && config.tolerance().has_duplicates();
+            && config.trunk().tolerance().has_duplicates();
 
         (by_strategy && !config.layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
     }
@@ -289,7 +311,8 @@ impl MainPhase {
             }
         };
         let end = self.is_idle(elapsed).then(|| self.idle_until.min(self.time_limit));
-        earlier(earlier(self.next_fault(), self.next_reaction()), earlier(op, end))
+        let reaction = earlier(self.next_reaction(), earlier(self.next_branch(), self.next_of_burst()));
+        earlier(earlier(self.next_fault(), reaction), earlier(op, end))
     }
 
     /// Returns the time from which [`take_op`](Self::take_op) marks the next operation as late, if it finds no free worker.
@@ -339,17 +362,11 @@ impl MainPhase {
                     // Missed operations are not made up for.
                     ops.next_due = elapsed;
                 }
-                // At a very low rate, the time does not fit a duration.
-                let twice_the_mean = Duration::try_from_secs_f64(2.0 / self.rate).unwrap_or(Duration::MAX);
-                ops.latest = ops.next_due.saturating_add(twice_the_mean);
-                ops.next_due += ops.due.uniform(twice_the_mean);
+                ops.draw_next_time(self.rate);
 
-                let generate = |random: &mut Stream| ops.generator.next(random, &context(worker), elapsed);
-                let op = match (ops.put_off.remove(&worker), &mut self.derived) {
-                    (Some(op), _) => op,
-                    (None, Some(derived)) => derived.next(caller(worker), &mut ops.content, generate),
-                    (None, None) => generate(&mut ops.content),
-                };
+                let op = ops.put_off.remove(&worker).unwrap_or_else(|| {
+                    ops.draw(self.derived.as_deref_mut(), elapsed, || context(worker), || caller(worker))
+                });
 
                 // The last ones all begin at once.
                 if ops.next_due >= self.time_limit && !ops.put_off.is_empty() {
@@ -397,7 +414,7 @@ impl MainPhase {
     }
 
     pub(crate) fn is_over(&self, elapsed: Duration) -> bool {
-        let has_faults = self.next_fault().is_some() || self.next_reaction().is_some();
+        let has_faults = self.next_fault().or(self.next_reaction()).or(self.next_branch()).is_some();
         !self.has_ops(elapsed) && !has_faults && !self.is_idle(elapsed)
     }
 
@@ -428,6 +445,32 @@ impl MainPhase {
     fn find_first_fault(&mut self) {
         let drawn = self.generators.iter().filter_map(|it| it.due(self.recovery.since()));
         self.first_fault = drawn.chain(self.faults.front().map(|(due, _)| *due)).min();
+    }
+}
+
+impl DrawnOps {
+    /// Advances `next_due` to the time of the next operation.
+    fn draw_next_time(&mut self, rate: f64) {
+        // At a very low rate, the time does not fit a duration.
+        let twice_the_mean = Duration::try_from_secs_f64(2.0 / rate).unwrap_or(Duration::MAX);
+        self.latest = self.next_due.saturating_add(twice_the_mean);
+        self.next_due += self.due.uniform(twice_the_mean);
+    }
+
+    /// Draws the content of an operation.
+    fn draw(
+        &mut self,
+        derived: Option<&mut DerivedCalls>,
+        elapsed: Duration,
+        context: impl FnOnce() -> GeneratorContext,
+        caller: impl FnOnce() -> Caller,
+    ) -> Op {
+        let generate = |random: &mut Stream| self.generator.next(random, &context(), elapsed);
+
+        match derived {
+            Some(derived) => derived.next(caller(), &mut self.content, generate),
+            None => generate(&mut self.content),
+        }
     }
 }
 

@@ -29,6 +29,10 @@ impl FreeWorkers {
         self.idle = (0..self.count).filter(|worker| !has_clients(*worker)).collect();
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.count
+    }
+
     pub(crate) fn is_idle(&self, worker: usize) -> bool {
         self.idle.contains(&worker)
     }

@@ -18,7 +18,12 @@ pub(crate) struct LateEnds(BTreeMap<FaultKind, Duration>);
 
 impl LateEnds {
     /// Plans the ends of the faults that the `recorded` schedule has begun, but not ended.
-    pub(super) fn plan(recorded: &Schedule, main_phase: &MainPhase, config: &ClusterOptions) -> Self {
+    pub(super) fn plan(
+        recorded: &Schedule,
+        main_phase: &MainPhase,
+        config: &ClusterOptions,
+        now: Duration,
+    ) -> Self {
         if config.compat {
             return Self::default();
         }
@@ -31,9 +36,13 @@ impl LateEnds {
             }
             let kind = step.kind();
 
-            let latest = tolerance.max_length(kind).map(|length| start.saturating_add(length));
+            // A replay of the schedule knows only the unscaled limits. It repeats the end of a scaled fault only if that is recorded.
+            let is_scaled = config.variation.time_scale.is_some() && config.schedule.is_none();
+            let max_length =
+                tolerance.max_length(kind).map(|length| if is_scaled { Duration::ZERO } else { length });
+            let latest = max_length.map(|length| start.saturating_add(length));
             if let Some(due) = main_phase.scheduled_end(kind).or(latest) {
-                ends.entry(kind).or_insert(due);
+                ends.entry(kind).or_insert(due.max(now));
             }
         }
         Self(ends)

@@ -103,7 +103,8 @@ impl Phases {
         recording: &mut Recording,
     ) {
         self.record_end(main_phase.elapsed(recording.now), main_phase, config, recording);
-        self.late_ends = LateEnds::plan(&recording.run.schedule, main_phase, config);
+        self.late_ends =
+            LateEnds::plan(&recording.run.schedule, main_phase, config, main_phase.elapsed(recording.now));
         self.current = Phase::Draining;
     }
 

@@ -52,6 +52,16 @@ impl Lasting {
     fn wants(&self, kind: FaultKind) -> bool {
         self.wanted.iter().any(|window| window.fault.kind() == kind)
     }
+
+    /// Whether an active hold keeps back the messages of this link.
+    pub(super) fn holds(&self, [sender, receiver]: [usize; 2]) -> bool {
+        self.active.iter().any(|window| match &window.fault {
+            Fault::StartHold { held } => {
+                held.iter().any(|(to, from)| *to == receiver && from.contains(&sender))
+            }
+            _ => false,
+        })
+    }
 }
 
 /// Each fault lasts until [`heal`](Self::heal), but no longer than its `length`, or than the nodes tolerate. What they do not tolerate
@@ -61,6 +71,29 @@ impl Controls<'_> {
     pub(crate) fn heal(&mut self) {
         self.state.lasting.wanted.clear();
         self.order(INSTANT, Order::Adjust);
+    }
+
+    /// Ends the faults of one kind.
+    pub(crate) fn end(&mut self, kind: FaultKind) {
+        self.state.lasting.wanted.retain(|window| window.fault.kind() != kind);
+        self.order(INSTANT, Order::Adjust);
+    }
+
+    /// Takes over active faults, each with the time at which it began. They last as long as the nodes tolerate, or until they are healed.
+    pub(crate) fn adopt(&mut self, active: Vec<(Fault, Duration)>) {
+        for (fault, start) in active {
+            let latest = start.saturating_add(self.state.tolerance.least_max_length(fault.kind()));
+            let until = latest.min(self.state.end).saturating_sub(MARGIN);
+
+            self.state.lasting.active.push(Window { fault: fault.clone(), until });
+            self.state.lasting.wanted.push(Window { fault, until });
+            self.order(until.saturating_sub(self.run.now).max(INSTANT), Order::Adjust);
+        }
+    }
+
+    /// Whether the nodes tolerate a fault of this kind at this node.
+    pub(crate) fn allows(&self, kind: FaultKind, node: usize) -> bool {
+        self.allowed(kind, node).is_some()
     }
 
     /// Takes a node away from the others: by a partition, a hold, a pause or a kill.

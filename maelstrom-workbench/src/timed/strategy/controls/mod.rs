@@ -120,6 +120,11 @@ impl<'c> Controls<'c> {
         self.run.now
     }
 
+    /// Converts a duration at time scale 1 to the scale of the run.
+    pub(super) fn scaled(&self, length: Duration) -> Duration {
+        length * self.run.time_scale
+    }
+
     pub(super) fn random(&mut self) -> &mut Stream {
         &mut self.state.random
     }
@@ -303,7 +308,9 @@ impl<'c> Controls<'c> {
 
         let is_recovering = |calm| all_up_since.is_none_or(|since| !since.is_zero() && now < since + calm);
         let rest = self.state.end.saturating_sub(now);
-        if rest.is_zero() || tolerance.pause_of_late_messages().is_some_and(is_recovering) {
+        // A hold would add to the lateness.
+        let is_holding = self.state.lasting.holds(link);
+        if rest.is_zero() || is_holding || tolerance.pause_of_late_messages().is_some_and(is_recovering) {
             return None;
         }
 

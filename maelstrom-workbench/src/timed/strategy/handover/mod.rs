@@ -144,7 +144,7 @@ impl Handover {
             self.leader = Some(node);
         }
 
-        if !self.sent.add(message) {
+        if !self.sent.add(message, controls) {
             return;
         }
         if self.style.copies && !is_broadcast && controls.random().coin() {
@@ -180,7 +180,7 @@ impl Handover {
     }
 
     fn arrive(&mut self, message: Sighting, controls: &mut Controls<'_>) {
-        if !self.arrived.add(message) {
+        if !self.arrived.add(message, controls) {
             return;
         }
         if self.style.copies && controls.random().coin() {
@@ -207,11 +207,11 @@ impl Handover {
         // Then the replies to the victim's last attempt arrive ahead of those to its next.
         if self.is_victim_held && controls.chance(0.7) {
             self.turn.awaits_retry = true;
-            self.end_turn_within(MAX_RETRY, controls);
+            self.end_turn_within(controls.scaled(MAX_RETRY), controls);
         } else if self.style.leaves_gaps && controls.random().coin() {
             self.leader = Some(node);
             self.turn.gap = Some(Gap::AwaitsWrite);
-            self.end_turn_within(MAX_RETRY, controls);
+            self.end_turn_within(controls.scaled(MAX_RETRY), controls);
         } else {
             self.hand_over(controls);
         }
@@ -303,11 +303,12 @@ impl Handover {
         let wanted = controls.random().one_of(self.style.cuts);
         let kinds = [wanted, FaultKind::Partition, FaultKind::Hold];
         let bystanders = std::mem::take(&mut self.away);
+        let max_cut = controls.scaled(MAX_CUT);
 
         let minority = [victim.as_slice(), &bystanders].concat();
         if self.style.has_minority
             && minority.len() > 1
-            && let Some(kind) = kinds.into_iter().find(|kind| controls.separate(&minority, *kind, MAX_CUT))
+            && let Some(kind) = kinds.into_iter().find(|kind| controls.separate(&minority, *kind, max_cut))
         {
             self.victim = victim;
             self.is_victim_held = victim.is_some() && kind == FaultKind::Hold;
@@ -316,7 +317,7 @@ impl Handover {
         }
 
         let mut take_away = |node, kinds: &[FaultKind]| {
-            kinds.iter().copied().find(|kind| controls.take_away(node, *kind, MAX_CUT))
+            kinds.iter().copied().find(|kind| controls.take_away(node, *kind, max_cut))
         };
 
         let kind = victim.and_then(|victim| take_away(victim, &kinds));
@@ -331,7 +332,7 @@ impl Handover {
     fn begin(&mut self, turn: Turn, controls: &mut Controls<'_>) {
         self.turn = turn;
         self.turn.start = controls.now();
-        self.end_turn_within(self.patience, controls);
+        self.end_turn_within(controls.scaled(self.patience), controls);
     }
 
     fn end_turn_within(&mut self, wait: Duration, controls: &mut Controls<'_>) {

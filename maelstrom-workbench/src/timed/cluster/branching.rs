@@ -1,0 +1,62 @@
+//! Branch points: the time at which a search can continue a run differently, and the handover at that time.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use super::Cluster;
+use crate::harness::{
+    nemesis::{Fault, windows},
+    schedule::Scheduled,
+};
+
+/// A branch takes over this long before the step that made a property true, so that it can delay the messages of that step.
+const LEAD: Duration = Duration::from_nanos(4);
+
+/// The time that a branch needs to end the faults that it takes over. A moment this close to an earlier branch point is the same moment.
+const MARGIN: Duration = Duration::from_millis(1);
+
+impl Cluster<'_> {
+    /// Returns the time of the main phase at which a branch from the present moment takes over, if there can be such a branch.
+    pub(crate) fn time_of_branch(&self) -> Option<Duration> {
+        let now = self.main_elapsed();
+        let last_point = self.config.variation.branches.as_ref().and_then(|branches| branches.list.last());
+
+        let is_new = last_point.is_none_or(|last| now > last.point.time + MARGIN);
+        let is_free = self.phases.is_main() && !self.is_scenario_running();
+        if !is_new || !is_free || now + MARGIN >= self.config.time_limit {
+            return None;
+        }
+
+        // A fault may have caused the step, so the branch has to come after it.
+        let steps = self.run().schedule.steps.iter().rev();
+        let last_fault = steps.take_while(|step| step.time + LEAD > now).find(|step| step.is_fault());
+
+        Some(last_fault.map_or(now.saturating_sub(LEAD), |step| step.time))
+    }
+
+    /// Lets the branch that is due take over the main phase, with the faults that are active.
+    #[cold]
+    pub(super) fn begin_branch(&mut self) {
+        let open = windows(self.run().schedule.faults())
+            .into_iter()
+            .filter(|(step, _, end)| step.is_beginning() && end.is_none());
+        let active: Vec<(Fault, Duration)> = open.map(|(step, start, _)| (step.clone(), start)).collect();
+
+        let kinds: Vec<_> = active.iter().map(|(fault, _)| fault.kind()).collect();
+
+        // To prefer a type, a burst discards operations of other types. A derived load keeps track of each operation that it draws.
+        let may_discard = self.workload.has_optional_operations() && self.main_phase.derived.is_none();
+        let steps = self.recording.run.schedule.steps.iter().filter(|_| may_discard);
+        let types: BTreeSet<&str> = steps
+            .filter_map(|step| match &step.action {
+                Scheduled::Op { op, .. } => Some(&*op.f),
+                Scheduled::Fault(_) => None,
+            })
+            .collect();
+
+        self.main_phase.begin_branch(&self.config, self.main_elapsed(), &kinds, &Vec::from_iter(types));
+
+        if let Some((reactor, run)) = self.strategy() {
+            reactor.adopt(active, run);
+        }
+    }
+}

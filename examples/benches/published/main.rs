@@ -90,6 +90,9 @@ fn selected_designs() -> Result<Vec<Design>, String> {
         Design::new("raft", "Raft", raft::cluster),
         Design::new("epaxos", "EPaxos", epaxos::cluster),
         Design::new("viewstamped", "Viewstamped Replication", viewstamped::cluster),
+        Design::new("raft-guided", "Raft, with `sometimes`", raft::guided),
+        Design::new("epaxos-guided", "EPaxos, with `sometimes`", epaxos::guided),
+        Design::new("viewstamped-guided", "Viewstamped Replication, with `sometimes`", viewstamped::guided),
     ];
     let known: Vec<&str> = designs.iter().map(|design| design.name).collect();
 

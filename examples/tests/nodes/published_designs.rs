@@ -58,6 +58,12 @@ fn the_bug_of_bookkeeper_is_found() {
     assert_found(bookkeeper::cluster(Variant::Flawed), "a closed ledger has each confirmed entry");
 }
 
+#[test]
+#[ignore = "takes minutes; run by .ci/soak"]
+fn branches_find_the_bug_of_epaxos() {
+    assert_found(epaxos::guided(Variant::Flawed), "replicas commit the same value");
+}
+
 /// A search can miss this bug, so a trace proves that it is there.
 #[test]
 fn a_trace_shows_the_bug_of_viewstamped_replication() {
@@ -131,4 +137,12 @@ fn fixed_epaxos_passes_a_long_search() {
 #[ignore = "takes minutes; run by .ci/soak"]
 fn fixed_viewstamped_replication_passes_a_long_search() {
     viewstamped::cluster(Variant::Fixed).explore(LONG_SEARCH_RUNS).assert_valid();
+}
+
+#[test]
+#[ignore = "takes minutes; run by .ci/soak"]
+fn the_fixed_designs_pass_a_long_search_with_branches() {
+    raft::guided(Variant::Fixed).explore(LONG_SEARCH_RUNS).assert_valid();
+    epaxos::guided(Variant::Fixed).explore(LONG_SEARCH_RUNS).assert_valid();
+    viewstamped::guided(Variant::Fixed).explore(LONG_SEARCH_RUNS).assert_valid();
 }

@@ -277,6 +277,38 @@ pub(crate) fn cluster(variant: Variant) -> Simulation<Replica> {
         .survives([Nemesis::kills(), Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()])
 }
 
+/// Returns the test with two near misses of its invariant.
+pub(crate) fn guided(variant: Variant) -> Simulation<Replica> {
+    cluster(variant)
+        .sometimes("two replicas have accepted different values", have_different_votes)
+        .sometimes("a committed value differs from an accepted one", has_outdated_vote)
+}
+
+fn have_different_votes(replicas: &[&Replica]) -> bool {
+    let accepted = open_instances(replicas).filter(|(_, instance)| instance.status == Status::Accepted);
+
+    accepted
+        .clone()
+        .any(|(id, one)| accepted.clone().any(|(other_id, other)| id == other_id && one.value != other.value))
+}
+
+fn has_outdated_vote(replicas: &[&Replica]) -> bool {
+    open_instances(replicas).filter(|(_, instance)| instance.status == Status::Accepted).any(
+        |(id, accepted)| {
+            let mut others = replicas.iter().filter_map(|replica| replica.instances.get(&id));
+            others.any(|other| other.is_committed() && other.value != accepted.value)
+        },
+    )
+}
+
+/// Returns the instances that each replica has not committed yet.
+fn open_instances<'r>(replicas: &'r [&Replica]) -> impl Iterator<Item = (InstanceId, &'r Instance)> + Clone {
+    let of_replica = |replica: &'r &Replica| {
+        replica.watched.iter().filter_map(|id| Some((*id, replica.instances.get(id)?)))
+    };
+    replicas.iter().flat_map(of_replica).filter(|(_, instance)| !instance.is_committed())
+}
+
 fn do_commits_agree(replicas: &[&Replica]) -> bool {
     let instances = replicas.iter().flat_map(|replica| replica.instances.iter());
     let committed = instances.filter(|(_, instance)| instance.is_committed());

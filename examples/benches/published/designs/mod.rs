@@ -4,6 +4,8 @@
 //!
 //! Each module's `cluster` is the test that an author would write without knowing the bug: the protocol's properties, a random
 //! load, and the faults that the design claims to tolerate. Keep hints out of these tests, since they measure the search.
+//!
+//! The three hardest designs also have a test `guided`, which adds up to three `sometimes` properties. Their author knew the bugs.
 
 #![allow(clippy::doc_markdown, reason = "it takes the names of systems for code")]
 

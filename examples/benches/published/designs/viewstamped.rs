@@ -329,6 +329,23 @@ pub(crate) fn cluster(variant: Variant) -> Simulation<Replica> {
         .survives([Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()])
 }
 
+/// Returns the test with three situations that it should reach.
+pub(crate) fn guided(variant: Variant) -> Simulation<Replica> {
+    cluster(variant)
+        .sometimes("a view change is under way", |replicas| {
+            replicas.iter().any(|replica| matches!(replica.status, Status::ViewChange { .. }))
+        })
+        .sometimes("a replica has sent its log to the next primary", |replicas| {
+            let has_sent =
+                |status: &Status| matches!(status, Status::ViewChange { started, .. } if !started.is_empty());
+            replicas.iter().any(|replica| has_sent(&replica.status))
+        })
+        .sometimes("a quorum is normal in one view", |replicas| {
+            let count = |view| replicas.iter().filter(|replica| replica.is_normal_in(view)).count();
+            replicas.iter().any(|replica| count(replica.view) >= QUORUM)
+        })
+}
+
 fn are_commits_unchanged(cluster: ClusterView<'_>) -> bool {
     // All entries that any replica has ever committed.
     let mut committed = cluster.memory::<Vec<u64>>();

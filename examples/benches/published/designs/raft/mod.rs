@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use maelstrom_workbench::{ClusterView, Simulation, nemesis::Nemesis};
 
-use self::server::{Index, Raft, Term};
+use self::server::{Index, Members, Raft, Term};
 use super::Variant;
 
 /// Returns the test: clients write, and add or remove any of five servers.
@@ -29,6 +29,33 @@ pub(crate) fn cluster(variant: Variant) -> Simulation<Raft> {
         })
         .nemesis(Nemesis::partitions())
         .survives([Nemesis::kills(), Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()])
+}
+
+/// Returns the test with three situations that it should reach.
+pub(crate) fn guided(variant: Variant) -> Simulation<Raft> {
+    cluster(variant)
+        .sometimes("the latest leader is changing the membership", |servers| {
+            latest_leader(servers).is_some_and(Raft::has_pending_config)
+        })
+        .sometimes("two configurations have disjoint majorities", |servers| {
+            let configs: Vec<_> =
+                servers.iter().filter_map(|server| Some(server.latest_config()?.1)).collect();
+            configs.iter().any(|one| configs.iter().any(|other| have_disjoint_majorities(one, other)))
+        })
+        .sometimes("a deposed leader is changing the membership", |servers| {
+            let term = latest_leader(servers).map_or(0, |leader| *leader.term);
+            servers
+                .iter()
+                .any(|server| server.is_leader() && *server.term < term && server.has_pending_config())
+        })
+}
+
+fn have_disjoint_majorities(one: &Members, other: &Members) -> bool {
+    one != other && one.len() / 2 + other.len() / 2 + 2 <= one.union(other).count()
+}
+
+fn latest_leader<'s>(servers: &[&'s Raft]) -> Option<&'s Raft> {
+    servers.iter().copied().filter(|server| server.is_leader()).max_by_key(|leader| *leader.term)
 }
 
 /// Raft's Election Safety.

@@ -17,7 +17,7 @@ const MIN_MEMBERS: usize = 3;
 pub(super) type Term = u64;
 /// A position in the log. The first is 1.
 pub(super) type Index = u64;
-type Members = BTreeSet<NodeId>;
+pub(super) type Members = BTreeSet<NodeId>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Command {
@@ -225,6 +225,11 @@ impl Raft {
     }
 
     /// Returns the term of an entry, or 0 if there is none.
+    /// Whether the log has a configuration that the server does not know to be committed.
+    pub(super) fn has_pending_config(&self) -> bool {
+        self.log.range(self.commit + 1..).any(|(_, entry)| matches!(entry.command, Command::Config(_)))
+    }
+
     pub(super) fn term_at(&self, index: Index) -> Term {
         self.log.get(&index).map_or(0, |entry| entry.term)
     }
@@ -321,11 +326,15 @@ impl Raft {
 
     /// Returns the latest configuration in the log, committed or not, with its index. At first all servers are members.
     fn config(&self, ctx: &Context<Self>) -> (Index, Members) {
-        let latest = self.log.iter().rev().find_map(|(index, entry)| match &entry.command {
-            Command::Config(members) => Some((*index, members.clone())),
+        let all = || (0, ctx.node_ids().iter().cloned().collect());
+        self.latest_config().map_or_else(all, |(index, members)| (index, members.clone()))
+    }
+
+    pub(super) fn latest_config(&self) -> Option<(Index, &Members)> {
+        self.log.iter().rev().find_map(|(index, entry)| match &entry.command {
+            Command::Config(members) => Some((*index, members)),
             _ => None,
-        });
-        latest.unwrap_or_else(|| (0, ctx.node_ids().iter().cloned().collect()))
+        })
     }
 
     /// Returns the term and the index of the last entry, by which logs are compared.

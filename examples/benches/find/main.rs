@@ -93,8 +93,13 @@ impl Measurement {
     }
 }
 
+/// Whether a run fails its test: by an anomaly, or because the cluster does not serve again after the faults.
 fn shows_bug(run: &Run) -> bool {
-    run.verdict() == Verdict::Invalid
+    let has_stopped = run
+        .check_results
+        .iter()
+        .any(|(name, result)| name == "replies" && result.verdict() != Verdict::Valid);
+    run.verdict() == Verdict::Invalid || has_stopped
 }
 
 /// Prints a row for each bug, and the figures of all.

@@ -133,7 +133,7 @@ impl Findings {
             return match &run {
                 Ok(_) if excuse.is_some() => self.coverage.skip_short_run(),
                 Ok((run, transcript)) if !is_wrong(run, false) && spec.is_branch() => {
-                    self.coverage.add_branch(run, transcript)
+                    self.coverage.add_branch(run, transcript);
                 }
                 Ok((run, transcript)) if !is_wrong(run, false) => {
                     self.coverage.add_short_run(strategy.name, run, transcript);

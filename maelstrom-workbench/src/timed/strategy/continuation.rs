@@ -62,7 +62,7 @@ impl Strategy for Continuation {
                 self.plan_first_fault(controls);
             }
             Stimulus::Alarm if self.heal_at.take_if(|time| *time <= controls.now()).is_some() => {
-                controls.heal()
+                controls.heal();
             }
             Stimulus::Alarm => {
                 self.add_fault(controls);

@@ -68,7 +68,7 @@ fn lines_with<'f>(failure: &'f str, words: &str) -> Vec<&'f str> {
 fn a_turn_has_all_receivers_of_the_request_and_all_nodes_that_answer() {
     for (nodes, silent) in [(3, 2), (5, 1), (5, 4), (7, 3)] {
         let test = members(nodes)
-            .scenario(async move |cluster| Ok(cluster.client(&*format!("n{silent}")).silence().await?))
+            .scenario(async move |cluster| Ok(cluster.client(&format!("n{silent}")).silence().await?))
             .recovery_time(Duration::from_secs(5))
             .diagnosis_time(Duration::ZERO);
         let failure = panic_of(|| test.run().assert_valid());

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use crate::harness::node::SimulatedNode;
+use crate::harness::{node::SimulatedNode, properties::Evaluation};
 
 /// The number of pending timers that are examined in one run. Listing them after each step would otherwise take quadratic time.
 const MAX_EXAMINED_TIMERS: usize = 50_000;
@@ -85,8 +85,11 @@ impl TimerSampler {
 impl MomentSampler {
     /// Updates the set of properties that hold. Returns the situation if one of them has just become true.
     #[inline]
-    pub(crate) fn update(&mut self, holding: u64) -> Option<Situation> {
+    pub(crate) fn update(&mut self, holding: u64, evaluation: Evaluation) -> Option<Situation> {
         let rising = holding & !std::mem::replace(&mut self.holding, holding);
+
+        // Otherwise the bits of the other properties are out of date.
+        let holding = if evaluation == Evaluation::Continuous { holding } else { rising };
         (rising != 0).then_some(Situation { rising, holding })
     }
 

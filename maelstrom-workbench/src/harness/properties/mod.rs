@@ -71,13 +71,23 @@ pub(crate) struct Property {
     pub(crate) remembers: Arc<AtomicBool>,
 }
 
+/// Selects the properties that a [`Monitor`] evaluates in a scene. Only a search that branches uses other modes than the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Evaluation {
+    /// Evaluates a reachability property until it has held once.
+    UntilReached,
+    /// Evaluates reachability properties in each scene, so that [`Monitor::holding`] is current.
+    Continuous,
+    /// Evaluates only the properties that have a memory to fill, since an earlier run has passed the same scenes.
+    MemoriesOnly,
+}
+
 /// Evaluates the properties of a test in the scenes that a scheduler shows it.
 pub(crate) struct Monitor {
     watched: Vec<Watched>,
     /// Whether a violation that [`observe`](Self::observe) finds shows the states of the nodes.
     pub(crate) describes_states: bool,
-    /// Whether a reachability property is still evaluated after it has held, so that [`holding`](Self::holding) is current.
-    pub(crate) follows_reachability: bool,
+    pub(crate) evaluation: Evaluation,
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -118,7 +128,7 @@ impl Monitor {
         Self {
             watched: assumed.into_iter().chain(others).cloned().map(watch).collect(),
             describes_states: true,
-            follows_reachability: false,
+            evaluation: Evaluation::UntilReached,
         }
     }
 
@@ -194,12 +204,15 @@ impl Monitor {
         moment: Moment<'_>,
     ) -> Result<(), PropertyViolation> {
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
+            if self.evaluation == Evaluation::MemoriesOnly && watched.may_skip_known_scenes() {
+                continue;
+            }
             if watched.property.when == When::Sometimes && watched.holds {
-                if self.follows_reachability {
-                    watched.follow(scene, memory, moment);
-                } else {
+                if self.evaluation == Evaluation::UntilReached {
                     // The property's past would keep states of the model checker apart for nothing.
                     *memory = Memory::default();
+                } else {
+                    watched.follow(scene, memory, moment);
                 }
                 continue;
             }
@@ -375,6 +388,16 @@ impl Watched {
             return Ok(None);
         }
         result
+    }
+
+    /// Whether the property needs no scene that an earlier run of the test has had.
+    fn may_skip_known_scenes(&self) -> bool {
+        match self.property.when {
+            // The earlier run has evaluated these in each scene, so it has shown whether they remember anything.
+            When::Always | When::Assumed => !self.property.remembers.load(Relaxed),
+            When::Sometimes => !self.has_used_memory,
+            When::Eventually => false,
+        }
     }
 
     /// Evaluates a reachability property that has held already. Only searches do that, so it must not change the run: a panic counts

@@ -2,25 +2,51 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::Cluster;
+use super::{Cluster, phases::Phase};
 use crate::harness::{
     nemesis::{Fault, windows},
+    properties::Evaluation,
     schedule::Scheduled,
 };
 
 /// A branch takes over this long before the step that made a property true, so that it can delay the messages of that step.
 const LEAD: Duration = Duration::from_nanos(4);
 
-/// The time that a branch needs to end the faults that it takes over. A moment this close to an earlier branch point is the same moment.
+/// The time that a branch needs to end the faults that it takes over.
 const MARGIN: Duration = Duration::from_millis(1);
 
+/// A run that is no branch reports every moment in this many steps or this part of its time, whichever is longer. After that, it reports
+/// only the first moment of each property. A late moment takes long to repeat, and evaluating properties can double the cost of a step.
+const SAMPLED_STEPS: u64 = 3_000;
+const SAMPLED_PART: u32 = 4;
+
 impl Cluster<'_> {
+    /// Returns which properties have to be evaluated now, in a run that reports its moments.
+    pub(crate) fn evaluation(&self) -> Evaluation {
+        let is_late = || {
+            let is_trunk = self.config.variation.branches.is_none();
+            is_trunk
+                && self.run().steps > SAMPLED_STEPS
+                && self.main_elapsed() > self.config.time_limit / SAMPLED_PART
+        };
+
+        match self.phases.current {
+            _ if self.main_phase.awaits_branch() => Evaluation::MemoriesOnly,
+            Phase::Handshake | Phase::SetUp { .. } | Phase::SetupScript { .. } | Phase::Ready => {
+                Evaluation::Continuous
+            }
+            Phase::Main if !is_late() => Evaluation::Continuous,
+            _ => Evaluation::UntilReached,
+        }
+    }
+
     /// Returns the time of the main phase at which a branch from the present moment takes over, if there can be such a branch.
     pub(crate) fn time_of_branch(&self) -> Option<Duration> {
         let now = self.main_elapsed();
         let last_point = self.config.variation.branches.as_ref().and_then(|branches| branches.list.last());
 
-        let is_new = last_point.is_none_or(|last| now > last.point.time + MARGIN);
+        // The search already knows the moment from which this branch started, and all earlier ones.
+        let is_new = last_point.is_none_or(|last| now > last.point.time + LEAD);
         let is_free = self.phases.is_main() && !self.is_scenario_running();
         if !is_new || !is_free || now + MARGIN >= self.config.time_limit {
             return None;

@@ -35,6 +35,12 @@ impl MainPhase {
         self.branches.front().filter(|_| !self.has_running_scenarios).map(|branch| branch.point.time)
     }
 
+    /// Whether the run is still repeating an earlier one.
+    #[inline]
+    pub(crate) fn awaits_branch(&self) -> bool {
+        !self.branches.is_empty()
+    }
+
     /// Lets the next branch take over. Faults of the `active` kinds last at this time, and the caller passes them to the new strategy.
     /// `types` are the types of operations that a burst may prefer.
     pub(crate) fn begin_branch(

@@ -34,12 +34,13 @@ pub(crate) fn cluster(variant: Variant) -> Simulation<Raft> {
 /// Returns the test with three situations that it should reach.
 pub(crate) fn guided(variant: Variant) -> Simulation<Raft> {
     cluster(variant)
-        .sometimes("the latest leader is changing the membership", |servers| {
-            latest_leader(servers).is_some_and(Raft::has_pending_config)
+        .sometimes("the latest leader has committed nothing in its term", |servers| {
+            latest_leader(servers).is_some_and(|leader| !leader.has_committed_in_term())
         })
         .sometimes("two configurations have disjoint majorities", |servers| {
-            let configs: Vec<_> =
+            let mut configs: Vec<_> =
                 servers.iter().filter_map(|server| Some(server.latest_config()?.1)).collect();
+            configs.dedup();
             configs.iter().any(|one| configs.iter().any(|other| have_disjoint_majorities(one, other)))
         })
         .sometimes("a deposed leader is changing the membership", |servers| {
@@ -51,7 +52,7 @@ pub(crate) fn guided(variant: Variant) -> Simulation<Raft> {
 }
 
 fn have_disjoint_majorities(one: &Members, other: &Members) -> bool {
-    one != other && one.len() / 2 + other.len() / 2 + 2 <= one.union(other).count()
+    one.len() / 2 + other.len() / 2 + 2 <= one.union(other).count()
 }
 
 fn latest_leader<'s>(servers: &[&'s Raft]) -> Option<&'s Raft> {

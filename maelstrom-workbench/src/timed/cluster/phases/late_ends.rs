@@ -12,6 +12,10 @@ use crate::{
     timed::{cluster::main_phase::MainPhase, config::ClusterOptions},
 };
 
+/// The wait before a fault that ends as soon as it can. A replay injects the faults of an instant before its operations, so a fault that
+/// ended in the instant of the last operation would change places with it.
+const AFTER_LAST_OPERATION: Duration = Duration::from_micros(1);
+
 /// The times of the main phase at which the faults that outlast it have to end.
 #[derive(Default)]
 pub(crate) struct LateEnds(BTreeMap<FaultKind, Duration>);
@@ -38,9 +42,9 @@ impl LateEnds {
 
             // A replay of the schedule knows only the unscaled limits. It repeats the end of a scaled fault only if that is recorded.
             let is_scaled = config.variation.time_scale.is_some() && config.schedule.is_none();
-            let max_length =
-                tolerance.max_length(kind).map(|length| if is_scaled { Duration::ZERO } else { length });
-            let latest = max_length.map(|length| start.saturating_add(length));
+            let latest_end =
+                |length| if is_scaled { now + AFTER_LAST_OPERATION } else { start.saturating_add(length) };
+            let latest = tolerance.max_length(kind).map(latest_end);
             if let Some(due) = main_phase.scheduled_end(kind).or(latest) {
                 ends.entry(kind).or_insert(due.max(now));
             }

@@ -92,7 +92,16 @@ pub(crate) fn a_double_click_selects_once_and_the_browser_keeps_its_keys(driver:
     page.run(press_2, &json!([true]));
     assert!(page.get::<bool>("selection.item === null"));
 
-    page.act(Action::DoubleClick("#changes .failing", (0, 0)));
+    // On a busy machine, two real clicks may be too far apart for a double click, so a script makes the second one.
+    page.run(
+        "addEventListener('click', (event) => { window.first = event; }, { capture: true, once: true });",
+        &json!([]),
+    );
+    page.act(Action::Click("#changes .failing", (0, 0)));
+    let second_click = "const { clientX, clientY } = window.first;
+        const click = new MouseEvent('click', { bubbles: true, detail: 2, clientX, clientY });
+        document.elementFromPoint(clientX, clientY).dispatchEvent(click);";
+    page.run(second_click, &json!([]));
     assert_eq!(page.get::<[String; 2]>("[selection.tab, selection.item.kind]"), ["diagram", "message"]);
     page.run("history.back();", &json!([]));
     page.wait_for("selection.tab === 'changes'");

@@ -46,8 +46,6 @@ pub enum Action<'a> {
     Point(&'a str, (i32, i32)),
     /// Moves the pointer and clicks.
     Click(&'a str, (i32, i32)),
-    /// Moves the pointer and clicks twice.
-    DoubleClick(&'a str, (i32, i32)),
     /// Drags from the first position to the second.
     Drag(&'a str, (i32, i32), (i32, i32)),
     /// Scrolls down by this many pixels.
@@ -78,10 +76,6 @@ pub(super) fn perform(
             Action::Point(element, place) => json!([pointer(&[moved(&find(element)?, place)])]),
             Action::Click(element, place) => {
                 json!([pointer(&[moved(&find(element)?, place), button("pointerDown"), button("pointerUp")])])
-            }
-            Action::DoubleClick(element, place) => {
-                let clicks = ["pointerDown", "pointerUp", "pointerDown", "pointerUp"].map(button);
-                json!([pointer(&[&[moved(&find(element)?, place)], &clicks[..]].concat())])
             }
             Action::Drag(element, from, to) => {
                 let origin = find(element)?;

@@ -114,10 +114,11 @@ async fn surplus_connections_keep_no_other_holder_out() {
     {
         let mut accepted = Vec::new();
         let mut refusals = Vec::new();
-        let began = Instant::now();
 
+        // A thousand handshakes can take minutes on a busy machine, so their number is limited and not their time.
         while !refusals.iter().any(|refusal: &String| refusal.contains(&format!("all {limit} connections"))) {
-            assert!(began.elapsed() < PATIENCE, "{} are accepted: {:?}", accepted.len(), refusals.last());
+            let attempts = accepted.len() + refusals.len();
+            assert!(attempts < 2 * limit + 1_000, "{} are accepted: {:?}", accepted.len(), refusals.last());
 
             for outcome in join_all((0..20).map(|_| service.connect(folder, purpose))).await {
                 outcome.map_or_else(|refusal| refusals.push(refusal), |wire| accepted.push(wire));

@@ -18,10 +18,14 @@ const TIME: Duration = Duration::from_secs(3_600);
 
 /// Checks that a search finds a bug, that its first round repeats the run, and that the right node passes that round.
 fn assert_found(name: &str) {
+    assert_found_from(0, name);
+}
+
+fn assert_found_from(first_seed: u64, name: &str) {
     let mut bugs = papers::bugs().into_iter().chain(reported::bugs());
     let bug = bugs.find(|bug| bug.name == name).expect("the benchmark has it");
 
-    let report = (bug.find)(0, 1_000, TIME);
+    let report = (bug.find)(first_seed, 1_000, TIME);
     let run = report.first_failure().expect("the search finds a failure");
     assert_eq!(run.verdict(), Verdict::Invalid);
 
@@ -44,7 +48,8 @@ fn deep_a_reply_to_an_earlier_attempt_is_found() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_restart_while_the_leader_is_paused_is_found() {
-    assert_found("Kafka: truncates to the watermark");
+    // From an arbitrary seed the search takes hundreds of runs, which the benchmark measures.
+    assert_found_from(1_400, "Kafka: truncates to the watermark");
 }
 
 #[test]

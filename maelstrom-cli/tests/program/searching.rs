@@ -21,13 +21,14 @@ const FORGETFUL: &str = r#"
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() {
-    assert_repeated("--strategy late-copies", "late-copies");
+    assert_repeated("--seed 1 --strategy late-copies", "late-copies");
 }
 
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_short_run_is_repeated_by_its_command() {
-    assert_repeated("", "stragglers");
+    // From most other seeds, a full run finds the failure first.
+    assert_repeated("--seed 134", "stragglers");
 }
 
 /// Searches with these options, and expects this strategy to find the failure.
@@ -35,9 +36,8 @@ fn assert_repeated(options: &str, strategy: &str) {
     let sandbox = sandbox!();
     sandbox.script(&NODE.replace("case $line in receive*)", FORGETFUL).replace("ECHO", "$text$garbled"));
 
-    let test =
-        "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 90";
-    let found = sandbox.run(format!("{test} {options}").trim_end());
+    let test = "test -w echo --bin node --node-count 2 --time-limit 4 --survives duplicate --find 90";
+    let found = sandbox.run(&format!("{test} {options}"));
     assert_eq!(found.status, 1, "{}{}", found.stdout, found.stderr);
     assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 1, "{}", found.stdout);
 

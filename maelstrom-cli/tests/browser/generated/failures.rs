@@ -148,7 +148,7 @@ pub(super) fn whole_runs(seed: u64) -> impl Iterator<Item = Failure> {
 pub(super) fn shrunk_runs(seed: u64) -> impl Iterator<Item = Failure> {
     let gapless = || timed(cluster()).always("no gaps", |nodes| nodes.iter().all(|node| node.gaps == 0));
     let fresh = || timed(cluster()).always("nothing stale", |nodes| nodes.iter().all(|node| node.stale == 0));
-    let in_step = timed(cluster()).latency(Duration::ZERO).ordered_links();
+    let in_step = timed(cluster()).latency(Duration::ZERO).ordered_links().strategy("stragglers");
     let in_step = in_step.always("in step", |nodes| nodes[1].last + 4 > *nodes[0].stored);
     let agreeing = timed(cluster()).recovery_time(Duration::from_secs(1));
     let agreeing =

@@ -74,8 +74,7 @@ impl<'t> Allowance<'t> {
     pub(crate) fn of_search(test: &'t Test) -> Self {
         let mut faults = [&test.nemeses[..], &test.survives].concat();
 
-        let has_scenario = test.clients.has_scenario() || test.by_hand.is_some();
-        let adds_holds = !has_scenario && faults.iter().all(|fault| fault.kind != "hold");
+        let adds_holds = faults.iter().all(|fault| fault.kind != "hold");
 
         if adds_holds && test.max_delay != Some(Duration::ZERO) {
             faults.push(Declared {
@@ -89,7 +88,9 @@ impl<'t> Allowance<'t> {
             });
         }
 
-        let is_unbounded = adds_holds && test.max_delay.is_none();
+        // The holds of a search begin after the scenarios, but a higher latency would reach them.
+        let has_scenario = test.clients.has_scenario() || test.by_hand.is_some();
+        let is_unbounded = adds_holds && test.max_delay.is_none() && !has_scenario;
         Self { test, faults, extra_latency: Duration::from_millis(if is_unbounded { 25 } else { 0 }) }
     }
 

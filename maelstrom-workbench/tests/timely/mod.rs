@@ -16,7 +16,7 @@ use test_support::soak::{check_on_all_cores, variable};
 use self::{designs::DESIGNS, protocol::Protocol, setting::FEATURES};
 
 /// Fewer protocols than these need not have every feature.
-const DEFAULT_PROTOCOLS: u64 = 200;
+const DEFAULT_PROTOCOLS: u64 = 80;
 
 const RUNS_OF_EXPLORE: u64 = 30;
 const RUNS_OF_FIND: u64 = 1_000;

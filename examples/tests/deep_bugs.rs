@@ -48,7 +48,7 @@ fn deep_a_reply_to_an_earlier_attempt_is_found() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_restart_while_the_leader_is_paused_is_found() {
-    // From an arbitrary seed the search takes hundreds of runs, which the benchmark measures.
+    // This seed was chosen because it finds the bug soon. From seed 0, a thousand runs miss it. The benchmark measures the usual cost.
     assert_found_from(1_400, "Kafka: truncates to the watermark");
 }
 

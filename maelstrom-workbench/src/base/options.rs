@@ -35,26 +35,28 @@ pub enum Mode {
 /// What a mode does with an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Use {
-    /// It applies.
+    /// The option takes effect in this mode.
     Used,
-    /// It has no effect, and the result says so.
+    /// The option has no effect in this mode, and the result says so.
     Ignored,
     /// The library ignores it, and the command line refuses it. Not for a flag that a release has accepted.
     Refused,
-    /// It applies only to a test in the node's own types. The command line refuses it.
+    /// The option takes effect only in a test that uses the node's own types, not in one with a workload. The
+    /// command line refuses it.
     IgnoredWithWorkload,
-    /// It has no effect, but nobody would take a pass for more because of it.
+    /// The option has no effect in this mode. No warning is needed, because setting it would not mislead
+    /// anyone about what a passing test proves.
     Needless,
 }
 
 /// Whether Maelstrom has an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InMaelstrom {
-    /// It has the same flag.
+    /// Maelstrom has the same flag.
     Present,
-    /// It can run the test without.
+    /// Maelstrom lacks the option, but can run the same test without it.
     Absent,
-    /// It can't run such a test, so `--maelstrom-compat` refuses the flag.
+    /// Maelstrom can't run a test with this option, so `--maelstrom-compat` refuses the flag.
     Contrary,
 }
 

@@ -82,7 +82,7 @@ pub fn with_ticker<T>(
         let result = work();
         drop(working);
 
-        // Its panic has been printed already.
+        // If the ticker thread has panicked, its message has been printed already.
         let _ = ticker.join();
         result
     })

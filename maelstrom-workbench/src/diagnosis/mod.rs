@@ -192,7 +192,8 @@ impl FirstRun<'_> {
         }
     }
 
-    /// Its attempts repeat nothing, and may reach code that the first run did not. So the last one is repeated.
+    /// Shrinks the failing run, and checks that the shrunk run is deterministic by repeating it. Shrinking
+    /// does not repeat its attempts, and they may reach code that the first run did not.
     pub(crate) fn shrink(
         &self,
         effort: Effort,

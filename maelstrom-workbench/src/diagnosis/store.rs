@@ -29,7 +29,7 @@ pub struct Destination<'a> {
 /// The source of a stored run's journal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Journal {
-    /// It was [recorded](Store::record) during the run.
+    /// The journal was [recorded](Store::record) during the run.
     Recorded,
     /// A rerun has to provide it.
     Missing,
@@ -77,7 +77,7 @@ impl Destination<'_> {
         Ok(())
     }
 
-    /// The same for the shrunk run. Returns it with what its story needs.
+    /// Stores the shrunk run. Returns that run with the details that its story needs.
     pub(super) fn write_shrunk(
         &self,
         smaller: &FirstRun<'_>,

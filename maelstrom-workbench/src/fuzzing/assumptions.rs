@@ -16,7 +16,8 @@ use crate::{
 #[derive(Clone, Default)]
 pub(super) struct Past {
     memories: Vec<Memory>,
-    /// It has only the calls that have succeeded, since an assumption sees no others.
+    /// The history that the assumptions see. It has only the calls that have succeeded, since an assumption
+    /// sees no others.
     run: Rc<Run>,
 }
 

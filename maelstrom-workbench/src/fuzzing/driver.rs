@@ -100,7 +100,7 @@ struct Life {
 pub(super) struct Effects {
     /// The fields of its request as they were sent.
     pub(super) request: Value,
-    /// They may answer earlier calls.
+    /// The replies that the node has sent in this step, which may answer earlier calls.
     pub(super) replies: Vec<Reply>,
     pub(super) writes: Vec<Write>,
     pub(super) stop: Option<Stop>,

@@ -18,11 +18,11 @@ use crate::base::{history::NO_REPLY, keyed::KeyedCall};
 /// What the end of one attempt says about its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Ending {
-    /// It has the handler's reply, which every other attempt would get too.
+    /// The attempt got the handler's reply, which every other attempt would get too.
     Final,
     /// This attempt has had no effect.
     Refused,
-    /// It may have taken effect, and another attempt may tell.
+    /// The attempt may have taken effect. Another attempt may reveal whether it did.
     Unknown,
 }
 
@@ -34,7 +34,7 @@ pub(crate) struct KeyedOperations(BTreeMap<KeyedCall, Attempts>);
 struct Attempts {
     /// `None` once the operation has completed.
     process: Option<u64>,
-    /// Its index in the history.
+    /// The index of the operation's invocation in the history.
     invocation: usize,
     unrefused: usize,
     /// The end of the last attempt with an unknown outcome.

@@ -35,11 +35,11 @@ pub(crate) struct Invocation {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Completion {
     Ok(Value),
-    /// It did not happen.
+    /// The operation did not take effect.
     Fail {
         error: Value,
     },
-    /// It may have happened, or may still happen.
+    /// The operation may have taken effect, or may still do so.
     Info {
         error: Option<Value>,
     },
@@ -162,7 +162,8 @@ impl ReplyReader<'_> {
     }
 
     fn indefinite(self, op: &Op, error: Value) -> Completion {
-        // It does not matter whether an operation happened that changes nothing.
+        // An operation that changes nothing can count as failed, since it does not matter whether it was
+        // executed.
         if self.workload.has_definite_errors() && self.workload.is_idempotent(&op.f) {
             Completion::Fail { error }
         } else {

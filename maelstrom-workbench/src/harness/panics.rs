@@ -19,7 +19,7 @@ thread_local! {
 /// run, and shrinking repeats that run many times. A panic that ends `work` itself is printed all the same.
 pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
     maelstrom::logging::silenced(|| catch_quietly(work)).unwrap_or_else(|panic| {
-        // Otherwise an outer call reports it.
+        // If this call is nested in another quiet call, the outer one prints the panic.
         if !IS_QUIET.get() {
             eprintln!("panicked at {}:\n{}", LAST_LOCATION.take(), message(&*panic));
         }

@@ -51,7 +51,7 @@ pub(crate) struct RestartedCopies<'t> {
 
 pub(crate) struct Mismatch {
     pub(crate) kind: DiagnosticKind,
-    /// It continues "a copy of the node".
+    /// The description of the mismatch, as the rest of a sentence that begins with "a copy of the node".
     pub(crate) text: String,
 }
 

@@ -60,7 +60,7 @@ pub(super) enum FaultBounds {
     Unset,
     /// The user has set one.
     Named,
-    /// They follow from the faults of the test, which also say what they hit.
+    /// The bounds are derived from the faults that the test declares, which also determine their targets.
     Declared {
         /// Whether a kill, a lost disk or a leave has no other change of a node beside it, since a trace has no time to recover.
         has_single_outage: bool,

@@ -18,7 +18,7 @@ use crate::harness::{
 /// The number of the last calls of a setup that are listed.
 const MAX_TOLD_CALLS: usize = 8;
 
-/// It grows along with the recording of a trace.
+/// The explanatory lines of a counterexample, which are collected while its trace is recorded.
 pub(super) struct Commentary {
     /// What precedes the first step: the calls of the setup, and the statuses if the nodes differ in them.
     pub(super) start: Vec<String>,

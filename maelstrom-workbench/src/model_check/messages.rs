@@ -58,9 +58,9 @@ pub(super) enum Role {
     /// The first request, or any message that is none of a client.
     First,
     Further,
-    /// It stands for an operation without a request, and is never sent.
+    /// A stand-in for the request of an operation that has none. It is never sent.
     Placeholder,
-    /// It stands for the reply to a request that has timed out, and is never sent.
+    /// A stand-in for the reply to a request that has timed out. It is never sent.
     Timeout,
 }
 

@@ -85,7 +85,8 @@ impl Prefix {
             }
         }
 
-        // Otherwise saved traces rely on the order that they have.
+        // Without ordered links the messages are not sorted, because saved traces rely on their existing
+        // order.
         if has_ordered_links {
             unfinished.in_flight.compact_sort_by_key(|sent| sent.journal_id);
         }

@@ -81,7 +81,7 @@ impl Scripts {
             };
             let clients = sample.operations_of_clients(workload, nodes);
 
-            // It makes no difference which of the two clients has which script.
+            // Two samples are equivalent if they differ only in which of the two clients has which script.
             if seen.iter().any(|known| *known == clients || known.iter().rev().eq(&clients)) {
                 continue;
             }

@@ -49,7 +49,7 @@ pub(crate) struct TestSpec {
     pub(crate) load_domains: Arc<LoadDomains>,
     /// The longest time that a message takes, if that is bounded.
     pub(crate) max_transit: Option<Duration>,
-    /// Those of `nemesis` and `survives`.
+    /// The faults that the test has passed to `nemesis` and `survives`.
     pub(crate) declared_faults: Vec<Nemesis>,
 }
 

@@ -71,7 +71,7 @@ pub(crate) enum Action {
     TimeOut(MessageId),
     /// Deliver a message or a request, and kill its receiver when that has stored what it has to, but sent nothing.
     DeliverAndKill(MessageId),
-    /// The same for the timers of a node.
+    /// Fire the timers of a node, and kill it when it has stored what it has to, but sent nothing.
     TimerAndKill(NodeIndex),
 }
 

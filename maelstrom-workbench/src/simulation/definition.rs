@@ -61,7 +61,8 @@ pub(super) struct TestDefinition {
     /// `None` unless the test [watches](Self::watching_activity) it.
     pub(super) activity: Option<Activity>,
     pub(super) roles: Roles,
-    /// Its layout lacks what follows from the roles. Its seed is the model checker's, which no schedule changes.
+    /// The options of the cluster. The layout here lacks what follows from the roles. The seed here is the
+    /// model checker's, which no schedule changes.
     pub(super) config: ClusterOptions,
     /// If it is not set, `config` has the total number of clients.
     pub(super) clients_per_node: Option<usize>,

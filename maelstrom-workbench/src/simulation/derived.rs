@@ -267,7 +267,7 @@ impl TestDefinition {
 
     #[track_caller]
     fn add_derived_load(&mut self, reader: ReadParameter) {
-        // It refuses a workload, which has operations of its own.
+        // `typed_mut` panics if the test has a workload, which has operations of its own.
         self.typed_mut();
 
         self.derivation.first = Some(reader);

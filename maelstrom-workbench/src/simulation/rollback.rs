@@ -58,7 +58,8 @@ impl TestDefinition {
         let is_rollback =
             |action: &Scheduled| matches!(action, Scheduled::Fault(Fault::Node(NodeChange::Downgrade, _)));
 
-        // Otherwise a scenario has made the rollback, and demands it.
+        // If neither a nemesis nor the schedule has a rollback, a scenario has made it, and so requires it to
+        // work.
         let mut nemeses = config.nemeses.iter().chain(config.variation.during_scenarios.iter().flatten());
         if !nemeses.any(|fault| fault.kind == DOWNGRADES) && !steps.any(|step| is_rollback(&step.action)) {
             return None;

@@ -30,7 +30,7 @@ impl TestDefinition {
                 seeds_of_numbers.entry(number).or_default().insert(sample.seed);
             }
 
-            // It makes no difference which client has which script.
+            // The scripts are sorted, since it does not matter which client has which script.
             scripts.sort();
         }
 

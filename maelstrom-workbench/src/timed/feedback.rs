@@ -88,7 +88,7 @@ impl MomentSampler {
     pub(crate) fn update(&mut self, holding: u64, evaluation: Evaluation) -> Option<Situation> {
         let rising = holding & !std::mem::replace(&mut self.holding, holding);
 
-        // Otherwise the bits of the other properties are out of date.
+        // Unless evaluation is continuous, the bits of the other properties are out of date.
         let holding = if evaluation == Evaluation::Continuous { holding } else { rising };
         (rising != 0).then_some(Situation { rising, holding })
     }

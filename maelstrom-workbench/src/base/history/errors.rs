@@ -53,7 +53,7 @@ pub struct ErrorCount {
 /// Why an operation did not succeed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct OperationError {
-    /// Its name in the history, such as `malformed-request`, `net-timeout` or `malformed-reply`.
+    /// The error's name in the history, such as `malformed-request`, `net-timeout` or `malformed-reply`.
     pub name: String,
     /// The code of an error reply, if the history tells it.
     pub code: Option<i64>,

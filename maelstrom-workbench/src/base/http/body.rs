@@ -11,9 +11,9 @@ const MAX_TRAILERS: usize = 100;
 /// Why a request was not read to its end.
 #[derive(Clone, Copy, Debug)]
 pub enum Unreceived {
-    /// It does not follow HTTP/1.1.
+    /// The request is not valid HTTP/1.1.
     Malformed,
-    /// Its body is larger than [`MAX_BODY`].
+    /// The request's body is larger than [`MAX_BODY`].
     TooLarge,
 }
 

@@ -21,7 +21,7 @@ pub type Received<'r> = Result<(&'r Request, Content<'r>), Unreceived>;
 /// What a request has for a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Content<'r> {
-    /// Its body.
+    /// The body of the request.
     pub body: &'r [u8],
     /// The value of each header `Idempotency-Key`.
     pub idempotency_keys: &'r [Vec<u8>],

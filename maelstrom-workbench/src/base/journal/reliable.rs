@@ -36,7 +36,7 @@ pub(crate) fn carried_types(kind: &str, line: &str) -> Option<String> {
     types_in(message.body.payload.text("messages")?)
 }
 
-/// The same, given the batch's field `messages`.
+/// Lists the distinct types of the reliable messages in a batch, given the JSON text of its field `messages`.
 pub(crate) fn types_in(messages: &str) -> Option<String> {
     let payloads: Vec<RawPayload<'_>> = serde_json::from_str(messages).ok()?;
 

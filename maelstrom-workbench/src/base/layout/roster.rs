@@ -24,7 +24,7 @@ struct Seat {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Presence {
     Spare,
-    /// Also while it is killed.
+    /// The node belongs to the cluster. A killed node is still a member.
     Member,
     Left,
 }

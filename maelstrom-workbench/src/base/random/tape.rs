@@ -35,7 +35,8 @@ impl Stream {
 
 impl Tape {
     pub(super) fn below(&mut self, bound: u64) -> u64 {
-        // It is always drawn, so that a result does not depend on how many before it were given.
+        // The random number is drawn even if a result is given, so that later results do not depend on how
+        // many were given.
         let random = self.further.below(bound);
         let result =
             self.given.get(self.drawn.len()).and_then(|given| given.checked_rem(bound)).unwrap_or(random);

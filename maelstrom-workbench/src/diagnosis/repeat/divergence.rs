@@ -33,7 +33,7 @@ pub struct Divergence {
 enum Text {
     /// Where two runs with one seed differ, in several lines.
     Seed(String),
-    /// The same for two runs of a shrunk schedule.
+    /// Where two runs of a shrunk schedule differ, in several lines.
     ShrunkRun(String),
     /// All of it, as the problem of a run has it.
     Whole(String),

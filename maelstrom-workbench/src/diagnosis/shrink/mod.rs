@@ -96,7 +96,7 @@ pub struct Shrunk {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Candidates {
     Original,
-    /// Also runs with the same options and other seeds.
+    /// The original run, and runs with the same options but other seeds.
     AnySeed,
 }
 
@@ -276,7 +276,7 @@ impl Shrinker<'_> {
             time_of_first_problem(original).or_else(|| smaller_schedules::end_of_named_operations(original));
         let end = anomaly.unwrap_or(Duration::MAX).min(whole.length());
 
-        // It may take a later read to tell the order of the operations that the checker names.
+        // The checker may need a later read to determine the order of the operations that it names.
         let with_later_reads = end + end / 4 + Duration::from_millis(100);
         let mut ends = PARTS_OF_BEGINNING.map(|parts| end / parts).into_iter().chain([with_later_reads]);
 

@@ -120,7 +120,8 @@ impl Shrinker<'_> {
         config
     }
 
-    /// Also returns the number of steps that this has taken.
+    /// Shrinks another failing run of the test. Returns the result, and the number of steps that shrinking
+    /// has taken.
     fn shrink_other_run(&mut self, run: &Run, time_limit: Duration) -> (Option<Found>, u64) {
         let mut other = Shrinker {
             failure: self.failure.clone(),

@@ -43,11 +43,11 @@ pub(super) struct Read<'h> {
 pub(super) struct Probe {
     pub(super) kind: String,
     pub(super) fields: Value,
-    /// It is `None` for an error.
+    /// The reply to the call, or `None` if it was an error.
     reply: Option<Value>,
-    /// They show that an argument or a write decides the reply.
+    /// The checks which show that an argument or a write determines the reply.
     pub(super) essential: BTreeSet<u64>,
-    /// They only say in which kind of state it was called.
+    /// The checks which only show in which kind of state the read was called.
     pub(super) optional: BTreeSet<u64>,
     /// The parameters for which another value succeeds too, with another reply.
     pub(super) deciding: BTreeSet<String>,

@@ -32,7 +32,8 @@ use crate::{
     },
 };
 
-/// It is not the search's seed, with which a link that has lost its reply would still have the right value.
+/// The seed with which call sequences are replayed. It differs from the fuzzer's seed, under which a link to
+/// a removed reply would still have the right value.
 pub(super) const SEED: u64 = 1 << 62;
 /// The second group has to confirm which values are random.
 const SEEDS_OF_LINES: [Range<u64>; 2] = [0..12, 12..24];

@@ -44,7 +44,7 @@ use self::{
 use super::{GuidedSearch, Stop, Subject, series::replay};
 use crate::harness::derived::Allowance;
 
-/// So many seeds have to agree on a changed series before it is accepted.
+/// The number of seeds that have to give the same lines for a changed call sequence before it is accepted.
 const SEEDS_OF_CHANGE: u64 = 12;
 
 /// A series is replayed with more seeds only while it differs. Most have no random value, and need one.
@@ -116,7 +116,8 @@ impl RecordFile {
                 ));
             }
 
-            // Otherwise the file would have one of several orders, and later tests would fail by chance.
+            // If the seeds disagree, the file would store one of several possible orders, and later tests
+            // would fail at random.
             if Renderings::of(subject, &series.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
                 return Err(format!(
                     "chance decides the series at {}: sort the node's lists, or remove that series",

@@ -15,7 +15,7 @@ use crate::{
 pub(super) enum Omission {
     /// The replays of this step differ only in the order of some values.
     Order(Culprit),
-    /// They differ in more than that.
+    /// The replays of this step differ in more than the order of values.
     Chance(Culprit),
     /// The node fails in this read, which the search has not tried.
     Failure { kind: String, text: String },
@@ -104,7 +104,8 @@ impl Omissions {
     }
 }
 
-/// They are the same for each order of a list.
+/// Returns the sorted characters of a block, so that blocks compare equal if they differ only in the order of
+/// a list.
 fn sorted_characters(block: &Block) -> Vec<char> {
     let mut characters: Vec<char> = block.lines().collect::<String>().chars().collect();
     characters.sort_unstable();

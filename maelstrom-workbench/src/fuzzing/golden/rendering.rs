@@ -43,7 +43,7 @@ pub(super) struct Renderings(BTreeMap<Vec<Block>, usize>);
 /// A reply or a write, with its values as the node has made them.
 struct Item {
     kind: Kind,
-    /// It is the same in each replay.
+    /// A hash of the step and of the call or the stored field, which identifies the item across replays.
     place: u64,
     key: Value,
     value: Value,

@@ -240,7 +240,8 @@ impl<M: Model> StateMachine for ModelNode<M> {
 
 impl<M: Model> Receiver for ModelNode<M> {
     fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
-        // It is sent as a request, because only a request is told that it has no handler.
+        // The one-way message is sent as a request, because only a request gets an error reply if it has no
+        // handler.
         let Some(body) = self.perform(state, message)? else { return Ok(true) };
 
         if ErrorReply::of(&body).is_some_and(|error| error.code == ErrorCode::NotSupported) {

@@ -36,7 +36,7 @@ pub(crate) struct Assessment {
 /// What a handler has never done.
 struct Gap {
     handler: String,
-    /// It has the remedy, and the line that accepts the gap.
+    /// The description of the gap, with the remedy and the line of code by which a test accepts the gap.
     text: String,
 }
 
@@ -200,7 +200,8 @@ impl Assessor<'_> {
         };
 
         if !self.result.causes.is_empty() && !gaps.is_empty() {
-            // They probably follow from those causes, and would bury them.
+            // The gaps probably follow from the causes found so far. Listing each in full would hide those
+            // causes.
             let text = format!("the test has not exercised {} either", names_of(&std::mem::take(&mut gaps)));
             self.result.causes.push(text);
         }

@@ -48,7 +48,7 @@ pub(crate) struct Call {
 #[derive(Clone, Debug)]
 pub(crate) struct DerivedCalls {
     load: Arc<DerivedLoad>,
-    /// It is drawn with the first call.
+    /// The style of this run's new values, which is drawn with the first call.
     style: Option<Style>,
     memory: Memory,
     count: u64,

@@ -55,7 +55,8 @@ impl Vocabulary {
         }
     }
 
-    /// Its keys that are words are the fields of a struct. The others are those of a map.
+    /// Hashes the form of an object. Keys that are known words count as the fields of a struct, and the
+    /// others as the keys of a map.
     fn form_of_object(&self, fields: &BTreeMap<String, Value>) -> u64 {
         let mut form = 9;
         let mut entries = Vec::new();

@@ -46,7 +46,8 @@ pub(super) fn infer(read: Reader<'_>, given: Given<'_>, literals: &Literals) -> 
     Shape::Unknown
 }
 
-/// Its methods return `None` where there is no value, or each would be too deep.
+/// The state of shape inference at one position in a value. Its methods return `None` if the type accepts no
+/// value there, or only values that are nested too deeply.
 #[derive(Clone, Copy)]
 struct Inference<'i> {
     given: Given<'i>,

@@ -28,7 +28,7 @@ pub(crate) enum Input<'v> {
     /// The key of an object, which is also read as a number.
     Key(&'v str),
     List(&'v [Input<'v>]),
-    /// Its keys may repeat.
+    /// An object as pairs of a key and a value. A key may occur more than once.
     Object(&'v [(Input<'v>, Input<'v>)]),
     /// No value. Reading it fails with what the type has asked for.
     Question,
@@ -37,12 +37,12 @@ pub(crate) enum Input<'v> {
 /// Why a type has not read an input.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Refusal {
-    /// It has come to an [`Input::Question`].
+    /// Deserialization has reached an [`Input::Question`], and the type has asked for this.
     Asked(Asked),
     MissingField(&'static str),
     DuplicateField(&'static str),
     UnknownVariant(Names),
-    /// It has read this number of elements, and wants another number.
+    /// The type has read this number of elements, and expects a different number.
     Length(usize),
     Other(String),
 }

@@ -152,7 +152,8 @@ pub(crate) fn replace_links(value: &mut Value, replacement: &dyn Fn(&str, u64, &
     });
 }
 
-/// Also replaces keys.
+/// Replaces each string in a value, including the keys of objects, for which `replacement` returns a new
+/// value.
 fn replace_texts(value: &mut Value, replacement: &dyn Fn(&str) -> Option<Value>) {
     match value {
         Value::String(text) => {

@@ -48,7 +48,7 @@ pub(super) struct OpenCall {
 /// A successful call.
 #[derive(Clone, Debug)]
 pub(super) struct EarlierCall {
-    /// They belong together, as a lock and its token do.
+    /// The values of the call. They are kept together because they are related, like a lock and its token.
     pub(super) values: Rc<[Known]>,
     /// The weight with which it is chosen for a follow-up.
     pub(super) priority: f64,

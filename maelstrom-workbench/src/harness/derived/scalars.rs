@@ -34,7 +34,8 @@ pub(super) fn rare_texts(literals: &Literals, accepts: &dyn Fn(&Value) -> bool) 
     (!texts.is_empty()).then_some(Shape::RareText(texts))
 }
 
-/// Also finds the limits of a type that checks a range, such as a percentage.
+/// Finds the range of integers that a type accepts, including the limits of a type that validates its range,
+/// such as a percentage.
 fn integers(accepts: &dyn Fn(i128) -> bool) -> Option<Integers> {
     let sample = INTEGERS.into_iter().find(|sample| accepts(*sample))?;
 

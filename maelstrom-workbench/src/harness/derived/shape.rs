@@ -14,13 +14,13 @@ pub(crate) enum Shape {
     /// The values that the test lists. Other fields may use them again.
     Given(Vec<Value>),
     Integer(Integers),
-    /// It has at least one format.
+    /// A string in one of these formats. The list is not empty.
     Text(Vec<Format>),
     /// Some texts of a type that reads no common format. Replies may tell others.
     RareText(Vec<String>),
     List(Box<Shape>),
     Tuple(Vec<Shape>),
-    /// Its keys and its values.
+    /// A map, with the shape of its keys and the shape of its values.
     Map(Box<[Shape; 2]>),
     Struct(Vec<Field>),
     OneOf(Vec<Shape>),

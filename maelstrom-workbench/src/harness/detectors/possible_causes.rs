@@ -282,7 +282,7 @@ mod tests {
         for node in [1, 2] {
             send(node, "n0", "gossip");
         }
-        // It does not ask itself.
+        // n3 can't be expected to send `ask`, since the others send it only to n3.
         for node in 0..3 {
             send(node, "n3", "ask");
             send(node, "n0", "vote_ok");

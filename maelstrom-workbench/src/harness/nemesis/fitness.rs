@@ -11,7 +11,8 @@ use crate::base::{
 /// Why a test does not fit its cluster.
 #[derive(Clone, Debug)]
 pub enum Unfit {
-    /// It names the first role, but the nodes have the others.
+    /// The test names a role that no node has. The fields are that role, and the roles that the nodes do
+    /// have.
     UnknownRole(String, Vec<String>),
     /// This fault can't happen.
     Fault(Nemesis, Lack),

@@ -27,9 +27,10 @@ impl Nemesis {
             FaultKind::Kill => &[(35, 50), (0, 0), (25, 35)],
             // Operations come before, during and after it.
             FaultKind::Pause | FaultKind::Clock => &[(25, 35), (25, 40)],
-            // It comes in the first half anyway, and a delay would leave less time for the other nodes.
+            // The first change comes in the first half anyway, and a delay would leave less time for the
+            // other nodes.
             FaultKind::Node(_) if self.max_length() <= length / 2 => &[],
-            // It needs an upgrade before it.
+            // A downgrade comes later, since it needs an upgrade before it.
             FaultKind::Node(NodeChange::Downgrade) => &[(55, 65)],
             FaultKind::Node(_) => &[(35, 50)],
             FaultKind::Partition

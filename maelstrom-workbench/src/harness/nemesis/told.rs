@@ -11,7 +11,7 @@ use crate::base::history::{History, Process};
 pub(crate) struct ToldFault<'l> {
     /// In ns by the history's clock.
     pub(crate) time: u64,
-    /// Its position in the history, which orders what happens at one time.
+    /// The fault's position in the history, which orders events that have the same time.
     pub(crate) position: usize,
     pub(crate) text: String,
     pub(crate) subject: FaultSubject<'l>,

@@ -41,7 +41,8 @@ pub(crate) enum NodeFault {
 pub(crate) struct PropertyViolation {
     pub(super) name: Arc<str>,
     pub(super) kind: ViolationKind,
-    /// It is `None` for a liveness property that never held, and for traffic that goes on.
+    /// The event after which the property stopped holding. `None` for a liveness property that never held,
+    /// and for traffic that does not stop.
     pub(super) after: Option<Cause>,
     /// What the property has [said](super::with_values) about it, or else the states of the nodes.
     pub(super) values: Option<Box<str>>,
@@ -56,7 +57,7 @@ pub(super) enum Cause {
 
 #[derive(Clone, Debug)]
 pub(super) enum ViolationKind {
-    /// It is no failure, and only ends the run.
+    /// An assumption does not hold. That only ends the run, and is not a failure.
     Assumption,
     Invariant,
     /// A trace has no time `since` which it does not hold.

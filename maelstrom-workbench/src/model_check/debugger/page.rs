@@ -190,7 +190,8 @@ impl ByHand {
                 Action::NextTimer(node) => add(of_node(node), "next timer", "fire only the next"),
                 Action::Kill(node) => add(of_node(node), "kill", "kill and restart"),
                 Action::TimeOut(request) => add(of_message(request), "time out", "let the call time out"),
-                // They would double the links of each message and timer. A trace can have them.
+                // The page does not offer these actions, since they would double the links of each message
+                // and timer. A trace can still contain them.
                 Action::DeliverAndKill(_) | Action::TimerAndKill(_) => {}
                 Action::Change(change, node) => add(of_node(node), verb_of(change), verb_of(change)),
             }

@@ -42,7 +42,7 @@ impl Histories {
             running_scripts.push((!has_passed).then_some(client.script));
         }
 
-        // They decide the senders and the ids of further requests.
+        // The ids that clients have used determine the senders and the ids of further requests.
         let operations: usize = unscripted.iter().map(|client| client.operations.len()).sum();
         let used_ids: Option<Vec<usize>> =
             (operations < max_operations).then(|| unscripted.iter().map(Client::used_ids).collect());
@@ -54,7 +54,7 @@ impl Histories {
         let mut indefinite = Vec::new();
         let mut attempts = Vec::new();
         for operation in history.operations() {
-            // They decide what a further attempt means.
+            // The outcomes of earlier attempts determine what a further attempt means.
             attempts.extend(operation.ending.map(|ending| (operation.request, ending)));
 
             match operation.reply {

@@ -125,7 +125,7 @@ pub(super) trait Participant {
 /// What a report shows of a node.
 #[derive(Clone, Default)]
 pub(crate) struct Shown {
-    /// Its `Debug` text.
+    /// The node's state, formatted with `Debug`.
     pub(crate) state: Option<String>,
     pub(crate) status: Option<String>,
     pub(crate) fired: Fired,
@@ -140,14 +140,15 @@ pub(super) fn describe_status(node: &str, status: &str) -> String {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PendingTimer {
     pub(super) remaining: Duration,
-    /// Its position among those before the step, unless the step has set it.
+    /// The timer's position among the timers that were pending before the step, or `None` if the step has set
+    /// it.
     pub(super) earlier_position: Option<usize>,
 }
 
 /// What happens to a participant in a step.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum StepInput<'l> {
-    /// It starts. If it runs already, it is killed, and restarts with its storage.
+    /// The participant starts. If it is running already, it is killed, and restarts with its storage.
     Start,
     /// A spare node starts, with this `init`.
     Join(&'l Arc<str>),
@@ -157,7 +158,7 @@ pub(super) enum StepInput<'l> {
     /// A call of a client times out, with this error.
     Timeout(&'l Arc<str>),
     Timers(Firing),
-    /// Its clock advances, and timers fire when they are due.
+    /// The participant's clock advances, and timers fire when they are due.
     Wait(Duration),
 }
 
@@ -226,7 +227,7 @@ pub(crate) enum Failure {
         location: String,
         message: String,
     },
-    /// It waits for time.
+    /// The script waits for time to pass.
     ScriptBlocked(ScriptKind),
 }
 

@@ -34,7 +34,8 @@ const DOWNTIME: Duration = Duration::from_millis(1);
 
 pub(crate) struct RunningNode {
     plan: Rc<NodePlan>,
-    /// Its next start, with what it has stored until now, and the epoch of its last one.
+    /// The parameters of the node's next start: what it has stored until now, and the epoch of its last
+    /// start.
     next_start: NodeStart,
     /// `None` unless it is a member.
     init: Option<Arc<str>>,
@@ -212,7 +213,7 @@ impl RunningNode {
 
     /// Starts the node, and repeats its inputs of a timed run. The messages that it sent then are known.
     fn resume(&mut self, past: &NodePast) -> io::Result<()> {
-        // It may have been upgraded while it was down.
+        // The node may have been upgraded while it was down.
         let version = self.plan.version;
         self.next_start = NodeStart { version, restarts: past.start.restarts + 1, ..past.start.clone() };
 
@@ -309,7 +310,8 @@ impl Participant for RunningNode {
         self.changed_timers = timers_before.and_then(|earlier| self.timers_since(&earlier));
         self.next_start.stored.apply(&output.writes);
 
-        // It says more than the failure of `init` that it may have caused.
+        // Unreadable data is reported instead of the failure of `init` that it may have caused, since it says
+        // more.
         self.watch(event, output).inspect_err(|_| output.failures.clear())?;
 
         for (dest, line) in output.messages() {

@@ -23,13 +23,14 @@ use crate::{
 const STATES_IN_FIRST_ROUND: usize = 50_000;
 /// Walks get a step for this many states. Their steps are slower, and must not hold up a search that may yet finish.
 const STATES_PER_STEP: usize = 16;
-/// The same once the search has used up its states.
+/// The number of searched states for which walks get one step, once the search has reached its limit of
+/// states.
 const STATES_PER_LAST_STEP: usize = 4;
 
 /// The search of one set of scripts, as both threads see it.
 pub(super) struct Job<'p> {
     pub(super) plan: Plan<'p>,
-    /// Its position among the jobs of its pass, so that each makes other walks.
+    /// The job's position among the jobs of its pass, so that each job makes different random walks.
     pub(super) number: u64,
     /// The [scripts](crate::model_check::Setup::scripts) that its walks take in turn: its own, and then the others that are not
     /// complete. Otherwise a search that can't finish would never leave the first.

@@ -196,7 +196,7 @@ impl<'p> Pass<'p> {
         space.verdicts.add_scripts(&space.clients.histories);
         space.clients.domains().for_each(|domain| self.domain.add(domain));
 
-        // Otherwise the result needs no evidence, and the time may be over.
+        // The result of an incomplete search needs no evidence, and there may be no time left to collect it.
         if is_complete {
             space.verdicts.evidence.add_exchanges(&space.clients.histories, &space.messages);
         }

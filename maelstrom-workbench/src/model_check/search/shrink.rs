@@ -105,7 +105,8 @@ fn remove_chunks(space: &mut StateSpace, mut best: Path, random: &mut Stream) ->
     best
 }
 
-/// Also keeps mutations that gain nothing: they lead to other paths, in which further steps may be needless.
+/// Shrinks a path by random mutations. Mutations that do not shorten it are kept too: they lead to other
+/// paths, in which further steps may be removable.
 fn try_mutations(space: &mut StateSpace, mut best: Path, random: &mut Stream) -> Path {
     // A path of n steps has about n² mutations, and each takes n steps to try.
     let effort = |path: &Path| (8 * path.steps.len().pow(3)).min(MAX_STEPS_WITHOUT_GAIN);

@@ -98,7 +98,7 @@ pub(crate) struct ScheduledRun {
 pub(crate) struct WarmUp {
     /// Whole milliseconds.
     pub(crate) time: Duration,
-    /// It decides what nodes and services draw meanwhile.
+    /// The seed for the random draws of nodes and services during the warm-up.
     pub(crate) seed: u64,
 }
 
@@ -180,9 +180,10 @@ pub(crate) enum Fate {
     /// A copy is delivered, and it stays in flight.
     Duplicated,
     Lost,
-    /// Its receiver handles it, and is killed before the messages that wait for its disk have left.
+    /// The receiver handles the message, and is killed before it has sent the messages that wait for its
+    /// disk.
     DeliveredBeforeKill,
-    /// It is a client's request, which may have arrived. The client stops waiting for the reply.
+    /// The client stops waiting for the reply to this request, which may have arrived.
     TimedOut,
 }
 
@@ -191,7 +192,8 @@ pub(crate) enum Fate {
 pub(crate) struct Label {
     pub(crate) src: String,
     pub(crate) dest: String,
-    /// Its [kind](crate::journal::message_kind). In a trace that was read, it may be the `type` alone.
+    /// The message's [kind](crate::journal::message_kind). In a trace that was parsed from text, this may be
+    /// the `type` alone.
     pub(crate) kind: String,
     /// The other fields as a JSON object, if there are any.
     pub(crate) fields: Option<String>,

@@ -312,7 +312,7 @@ impl Outcome {
     }
 }
 
-/// Its number, from 1.
+/// Writes the number of the outcome, counted from 1.
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", u32::from(self.0) + 1)

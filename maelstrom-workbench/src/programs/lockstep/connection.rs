@@ -94,7 +94,8 @@ impl Connection {
             lines: 0,
         };
 
-        // Otherwise a long command would wait for ever for a program that does not read.
+        // The pipe is non-blocking, since writing a long command would otherwise block for ever if the
+        // program does not read.
         ioctl_fionbio(&connection.commands, true)?;
         Ok(connection)
     }

@@ -30,7 +30,7 @@ pub struct Crash {
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// It exited with this status.
+    /// The process exited with this status.
     Status(i32),
     /// The signal of this number has killed it.
     Signal(i32),

@@ -219,7 +219,7 @@ impl State {
             signal_in(HANDLERS.pending).filter(|signal| state.runs.is_empty() || *signal == SIGQUIT)
         {
             for group in &state.groups {
-                // It may have ended already.
+                // The error is ignored, since the process group may have exited already.
                 let _ = kill_process_group(*group, Signal::KILL);
             }
             // The lock is still held, so that no run goes on to blame its nodes. This fails only for an unknown signal.

@@ -271,7 +271,8 @@ impl<'w> Processes<'w> {
             run.cpu_time.map(|of_nodes| of_nodes + thread_cpu_time().saturating_sub(cpu_time_before));
         run.warn(message_volume::warning(&run));
 
-        // It qualifies everything else.
+        // The warning that the run fell behind the clock comes first, since it affects how all others should
+        // be read.
         let mut warnings = run.take_warnings();
         warnings.compact_sort_by_key(|warning| warning.kind != DiagnosticKind::FellBehind);
         run.warn(warnings);

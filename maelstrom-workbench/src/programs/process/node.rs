@@ -294,7 +294,7 @@ impl NodeProcess {
     /// Sends a signal to the process group.
     pub(super) fn signal(&self, signal: Signal) {
         if let Some(child) = &self.child {
-            // It may have ended already.
+            // The error is ignored, since the process group may have exited already.
             let _ = kill_process_group(Pid::from_child(child), signal);
         }
     }

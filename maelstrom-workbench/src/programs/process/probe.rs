@@ -39,13 +39,14 @@ const MAX_OTHER_LINES: usize = 10_000;
 /// What a program has turned out to be.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProgramKind {
-    /// It answers in lock step, in some version of the protocol.
+    /// The program supports lock step, in some version of that protocol.
     LockStep,
-    /// It takes Maelstrom's messages only.
+    /// The program accepts only Maelstrom's messages.
     Ordinary,
-    /// It fails whatever its input is. Any run shows how.
+    /// The program fails whatever its input is. Any run shows how.
     Broken,
-    /// It answers neither question. The text says what it does, with the end of its stderr.
+    /// The program answers neither the lock-step command nor `init`. The text says what it does instead, and
+    /// includes the end of its stderr.
     Unclear(String),
 }
 
@@ -131,7 +132,8 @@ fn conclude(commanded: &Trial, ordinary: &Trial) -> Option<ProgramKind> {
                 unclear(format!("it ends with {exit} before it answers `init`"))
             }
         }
-        // It accepts a message, and only the command was too much for it. Its answer may lack a flush.
+        // The program exits on the lock-step command, but survives an ordinary message. It may only have
+        // failed to flush its reply.
         (State::Ended { after, .. }, State::Waiting) if ordinary.age > 2 * after + SURVIVAL => {
             Some(ProgramKind::Ordinary)
         }
@@ -157,7 +159,7 @@ struct Trial {
 enum State {
     Waiting,
     Answered,
-    /// It writes without end.
+    /// The program writes output without end.
     Flooding,
     Ended {
         exit: Exit,

@@ -84,7 +84,7 @@ impl NodeProgram {
         })
     }
 
-    /// Its path.
+    /// Returns the path of the program.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -30,7 +30,7 @@ pub(super) struct Line<'l> {
     pub(super) src: Cow<'l, str>,
     pub(super) dest: Cow<'l, str>,
     body: Fields<'l>,
-    /// Its idempotency key as JSON, unless that was generated.
+    /// The message's idempotency key as JSON, unless the key was generated.
     chosen_key: Option<RawJson<'l>>,
 }
 

@@ -43,7 +43,7 @@ pub struct RunInfo {
     pub is_simulated: bool,
     /// What reproduces it: a command line, or a line of a test.
     pub reproduce: Option<String>,
-    /// Its options.
+    /// The options of the run.
     pub options: Value,
     /// How much smaller it is than the failing run from which it was [shrunk](crate::shrink).
     pub shrunk: Option<Reduction>,
@@ -177,7 +177,7 @@ pub struct FaultWindow {
 /// The messages that a fault stops.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoppedMessages {
-    /// Their outcome, as in [`Messages::end`].
+    /// The outcome of the stopped messages, as in [`Messages::end`].
     pub end: u8,
     /// The senders and receivers. An empty list stands for all.
     pub links: Vec<(Vec<String>, Vec<String>)>,

@@ -40,7 +40,7 @@ enum Shape {
     Window,
     Change,
     Message,
-    /// It has an arrow of its own.
+    /// A copy of a message, which is drawn as an arrow of its own.
     Copy,
 }
 

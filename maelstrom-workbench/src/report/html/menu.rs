@@ -37,7 +37,7 @@ pub(crate) struct MenuEntry {
     pub(crate) name: String,
     /// The sender and the receiver of a message.
     pub(crate) route: Option<String>,
-    /// Its fields as JSON, if it has any.
+    /// The message's fields as JSON, if it has any.
     pub(crate) fields: Option<String>,
     pub(crate) actions: Vec<Anchor>,
 }
@@ -47,7 +47,7 @@ pub(crate) struct MenuEntry {
 pub(crate) struct Anchor {
     /// What is shown.
     pub(crate) label: String,
-    /// The same in full.
+    /// The full text of which `label` is the short form.
     pub(crate) title: String,
     pub(crate) address: String,
 }

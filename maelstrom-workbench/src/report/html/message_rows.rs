@@ -14,15 +14,15 @@ const CAUSE_OPERATION: i64 = -3;
 /// The outcome of a message. Its discriminant is its code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {
-    /// It was delivered.
+    /// The message was delivered.
     Received = 0,
     /// The network dropped it.
     Lost = 1,
     /// A partition stopped it.
     Partitioned = 2,
-    /// Its receiver was down.
+    /// The message's receiver was down.
     ReceiverDown = 3,
-    /// It was still in flight when the run ended.
+    /// The message was still in flight when the run ended.
     InFlight = 4,
 }
 

@@ -22,11 +22,11 @@ const MAX_EVIDENCE_VALUE: usize = 8_000;
 pub struct Operation {
     /// The index of its invocation in the history.
     pub index: usize,
-    /// Its process.
+    /// The Jepsen process that invoked the operation.
     pub process: u64,
     /// The node that its client talks to, by number.
     pub node: usize,
-    /// Its function.
+    /// The operation's function, such as `read`.
     pub f: String,
     /// When it was invoked.
     pub invoked: i64,

@@ -69,7 +69,7 @@ pub struct ReportPage {
 /// The file of a history that is shown without its run.
 #[derive(Clone, Debug, Serialize)]
 pub struct HistoryOrigin {
-    /// Its name.
+    /// The name of the file.
     pub name: String,
     /// What a millisecond stands for if its times are of no use: `line`, `index` or `entry`.
     pub unit: Option<&'static str>,

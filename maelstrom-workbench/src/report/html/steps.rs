@@ -58,7 +58,7 @@ pub(super) struct ShownStatus {
 /// What [`States`] lack of a step.
 #[derive(Clone, Debug)]
 pub(super) struct StepDetails {
-    /// Its handlers, if it handled no message and they are known.
+    /// The handlers that ran in the step, if it handled no message and they are known.
     pub(super) timers: Option<String>,
     /// The node's status, if the step has changed it.
     pub(super) status: Option<String>,
@@ -123,7 +123,7 @@ fn shown_states(run: &Run, texts: &[String]) -> Range<usize> {
         return last;
     }
 
-    // It ends with a whole µs, by which `details` finds it again.
+    // The range ends at a whole µs, so that `details` can find it again by its time.
     let end = run.failure_window().end().saturating_sub(run.history_start).as_micros();
     match run.states.partition_point(|state| state.time.saturating_sub(run.history_start).as_micros() <= end)
     {

@@ -42,7 +42,8 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     let mut steps = told_steps(run, data);
     steps.extend(run.possible_causes.iter().map(|cause| clues::possible_cause(data, cause)));
     for clue in clues::lost_value(data) {
-        // It says more than the entry for the same loss. Both times were rounded to µs.
+        // The clue replaces the entry for the same lost message, since it says more. Both times were rounded
+        // to µs.
         let is_of_message = matches!(clue.target, StoryTarget::Message(_));
         steps
             .retain(|step| !is_of_message || step.target != clue.target || step.time.abs_diff(clue.time) > 1);

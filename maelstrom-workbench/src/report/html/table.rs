@@ -35,7 +35,7 @@ pub(super) struct Table {
 struct NodeEvent {
     time: i64,
     node: String,
-    /// Its position among the states. A stopped message has none.
+    /// The event's position among the states. `None` for a message that was stopped.
     step: Option<usize>,
     /// The positions of the texts of its states, before and after.
     texts: [Option<usize>; 2],

@@ -37,9 +37,9 @@ pub struct RunHeader {
     /// The command that reproduces it.
     #[serde(alias = "again")]
     pub reproduce: Option<String>,
-    /// Its options.
+    /// The options of the run.
     pub options: Value,
-    /// Its seed.
+    /// The seed of the run.
     pub seed: u64,
     /// The nodes, in order.
     pub nodes: Vec<String>,

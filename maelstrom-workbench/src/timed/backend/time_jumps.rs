@@ -31,7 +31,7 @@ impl SimulatedBackend<'_> {
         }
 
         self.step(node, Cause::Timer, NodeInput::Epoch(self.nodes[node].epoch()));
-        // Its stored timers may have to catch up all the same.
+        // The node's stored timers may have to catch up all the same.
         self.step(node, Cause::Timer, NodeInput::Jump(Duration::ZERO));
     }
 }

@@ -111,7 +111,8 @@ impl Run {
             .iter()
             .any(|problem| matches!(problem.kind, DiagnosticKind::Limit(Limit::Messages | Limit::Memory)));
         if let Some(text) = circling.filter(|_| !is_at_limit) {
-            // It also explains the timeouts that would suggest a deadlock.
+            // The message loop also explains the timeouts that would suggest a deadlock, so they get no
+            // warning of their own.
             warnings.push(Diagnostic::new(DiagnosticKind::Stall, text));
         } else if has_passed && was_undisturbed {
             let stall = stall(&run.history, &checks);

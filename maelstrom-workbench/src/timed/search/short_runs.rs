@@ -42,7 +42,8 @@ impl Share {
     pub(super) fn all(test: &Test, is_exploring: bool) -> Vec<Self> {
         let suits = |strategy: &&Named| (strategy.lack)(test).is_none();
 
-        // Otherwise the two differ only in their clients, and one takes the place of the other.
+        // Unless the test may add overtaking, `STRAGGLERS` and `OVERTAKING` differ only in their clients, so
+        // the second replaces the first.
         let has_overtaking = is_exploring && suits(&OVERTAKING);
         let has_stragglers = suits(&STRAGGLERS) && (!has_overtaking || test.may_add_overtaking());
         let late: Vec<_> = has_stragglers

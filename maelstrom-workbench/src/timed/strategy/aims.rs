@@ -8,7 +8,7 @@ use crate::harness::nemesis::MessageFault;
 
 /// The last messages of each link and kind. Times count from the beginning of the main phase.
 pub(super) struct Aims {
-    /// It has not seen the messages before this time, so no fault may wait for one of them.
+    /// The time at which tracking began. Earlier messages are unknown, so no fault may wait for one of them.
     since: Duration,
     series: BTreeMap<([usize; 2], SmolStr), Series>,
 }

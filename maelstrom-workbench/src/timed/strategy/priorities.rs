@@ -116,7 +116,7 @@ impl Priorities {
         let is_news = self.sent.add(message, controls);
 
         if is_news && matches!(self.stage, Stage::Attempt) && self.minority().contains(&message.node) {
-            // It may displace any node.
+            // The ranking of the majority is shuffled, so that the sender may displace any of its nodes.
             let connected = self.majority_size();
             controls.random().shuffle(&mut self.ranking[..connected]);
 

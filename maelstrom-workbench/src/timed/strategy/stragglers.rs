@@ -91,7 +91,7 @@ fn take_freedoms(conditions: &mut Conditions, test: &Test, random: &mut Stream) 
         return;
     }
 
-    // Otherwise the operations of a node that only asks a service would hardly ever overlap.
+    // Without added latency, the operations of a node that only calls a service would hardly ever overlap.
     if has_two_clients {
         conditions.latency += Duration::from_millis(random.one_of(&[5, 25]));
     }

@@ -36,9 +36,11 @@ use crate::{
 
 /// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
 const MESSAGES_PER_IN_FLIGHT: u64 = 25;
-/// The same for the messages that a run sends before its pace counts: a million by default.
+/// The run's message limit, divided by this, is the number of messages that it may send before its message
+/// rate is judged: a million by default.
 const MESSAGES_PER_SAMPLED: u64 = 10;
-/// The same for the messages after which the chains of timers may not pile up: 200,000 by default.
+/// The run's message limit, divided by this, is the number of messages after which the chains that timers
+/// start may not pile up: 200,000 by default.
 const MESSAGES_PER_SAMPLED_OF_TIMERS: u64 = 50;
 /// The number of messages between two counts of the chains.
 const COUNT_INTERVAL: u64 = 20_000;

@@ -22,7 +22,7 @@ pub(super) enum Flaw {
 /// A message that can't be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct BadMessage<'t> {
-    /// Its type, without the prefix of a part.
+    /// The message's type, without the prefix of a part.
     pub(super) kind: &'t str,
     pub(super) flaw: Flaw,
 }

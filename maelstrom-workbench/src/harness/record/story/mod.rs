@@ -50,7 +50,7 @@ const MIN_LINES_OF_STEPS: usize = 14;
 /// How much of a run its story tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Telling {
-    /// It was shrunk, so each step may matter.
+    /// Every step, for a run that was shrunk, in which each step may matter.
     Shrunk,
     /// Only the operations that show the failure, and the last steps before it.
     Excerpt,

@@ -19,7 +19,7 @@ const MAX_MESSAGE_FAULTS: usize = 8;
 pub(super) struct ToldStep {
     /// In ns by the history's clock.
     pub(super) time: u64,
-    /// Its position in the history.
+    /// The step's position in the history.
     pub(super) position: usize,
     pub(super) kind: StepKind,
     pub(super) text: String,

@@ -13,7 +13,7 @@ use crate::{Difference, Quirk, Value, base::history::Kind};
 pub(super) struct Client {
     /// The next offset to poll of each key.
     next: Offsets,
-    /// The same before the last poll.
+    /// The value of `next` before the last poll.
     before_poll: Offsets,
     replies: Replies,
 }

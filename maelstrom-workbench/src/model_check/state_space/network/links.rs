@@ -38,7 +38,7 @@ impl Network {
             return earlier.iter().rev().all(|other| messages.get(*other).link != link);
         }
 
-        // It makes no difference which of two copies is chosen.
+        // Two copies of a message are interchangeable, so only the first can be chosen.
         earlier.last() != Some(&message)
     }
 }

@@ -23,7 +23,7 @@ pub(super) struct Past {
     pub(super) memories: Vec<Memory>,
     /// Requests and replies, in the order in which clients got the latter, which a history need not keep.
     pub(super) events: Rc<[MessageId]>,
-    /// The same as operations.
+    /// The requests and replies of `events`, as the operations of a run.
     pub(super) run: Rc<Run>,
     pub(super) violation: Option<Defect>,
     /// The assumption that has ended the trace.

@@ -17,7 +17,7 @@ use crate::{
 /// The connection of a backend to the outside.
 pub(in crate::programs::process) struct Live {
     pub(super) inbox: Inbox,
-    /// It is handed out when all nodes are ready.
+    /// The handle by which other threads control the cluster. It is handed out when all nodes are ready.
     remote: Option<Remote>,
     data: Option<DataFolder>,
     /// The folder with the nodes' directories.
@@ -125,7 +125,8 @@ impl ProcessBackend<'_, '_> {
         let mut actions = Vec::new();
         self.cluster.remove_crashed(node, &mut actions);
 
-        // It has yet to be reaped, and may have children.
+        // The crashed process has yet to be reaped, and may have children, so it is killed like a running
+        // one.
         self.nodes[node].state = State::Alive;
         self.act_live(actions);
     }

@@ -69,20 +69,20 @@ pub(super) struct ProcessBackend<'w, 'h> {
     lag: Lag,
     lag_measured_at: Duration,
     starts_excused_at: Duration,
-    /// It is there if requests and faults come from outside.
+    /// The connection to the outside, if this is a live cluster, whose requests and faults come from there.
     pub(super) live: Option<&'h mut Live>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    /// It has not joined, and has no process.
+    /// The node has not joined, and has no process.
     Spare,
     Alive,
     /// Killed by the nemesis at this time. It will be restarted, unless it has left.
     Killed(AwakeInstant),
     /// Ended by itself.
     Crashed,
-    /// Its input was closed after the run, to see why it did not answer.
+    /// The node's input was closed after the run, to find out why it did not answer.
     Examined,
 }
 
@@ -400,7 +400,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         }
         let Some(exit) = slot.process.exit() else { return };
         slot.state = State::Crashed;
-        // Its last messages are delivered.
+        // The messages that the node wrote before it crashed are still delivered.
         self.read_remaining_output(node);
         self.nodes[node].process.close();
         if self.repeat_start_without_openapi(node) {

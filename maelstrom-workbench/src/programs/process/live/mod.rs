@@ -71,7 +71,7 @@ pub enum News {
 /// A live cluster that has stopped.
 #[derive(Debug)]
 pub struct LiveRecord {
-    /// Its verdict is unknown, unless it has problems.
+    /// The record of the cluster's run. Its verdict is unknown, unless the run has problems.
     pub run: Run,
     /// The number of requests, recorded or not.
     pub requests: u64,
@@ -126,7 +126,8 @@ impl LiveRun {
         let connection = remote::connect(Arc::clone(&processes.stop))?;
         let mut live = Live::new(connection, self.data, processes.data.clone(), tell);
 
-        // It lasts until the report is written, so that a second Ctrl-C does not lose that.
+        // The signal handling lasts until the report is written, so that a second Ctrl-C does not lose the
+        // report.
         let interrupt = Interrupt::new()?;
         let start = |launch: Launch| {
             // The status of its last process, if it had one, is no longer true.

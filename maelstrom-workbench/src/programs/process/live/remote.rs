@@ -85,7 +85,7 @@ impl Remote {
     }
 
     fn ring(&self) {
-        // It fails only after the run.
+        // The write fails only after the run has ended.
         let _ = (&self.bell).write_all(&[0]);
     }
 }

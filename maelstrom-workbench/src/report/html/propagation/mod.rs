@@ -128,7 +128,7 @@ pub(super) struct Tracker {
     lost: Option<usize>,
     /// The messages that seem to have it.
     had_lost: HashSet<u64>,
-    /// Those of them that did not arrive, with their receivers.
+    /// The messages in `had_lost` that did not arrive, with their receivers.
     stopped: Vec<(Arrival, usize)>,
     /// The messages with each value, and the path where they have it.
     carried: Vec<Vec<(u32, i64)>>,

@@ -102,7 +102,7 @@ pub(super) fn integers(text: &str, at: u32, paths: &mut Paths, found: &mut impl 
 /// Returns the number with which a text begins, if it is an integer, and its length.
 #[inline]
 fn number(text: &str) -> (Option<i64>, usize) {
-    /// So many digits always fit.
+    /// The maximum number of decimal digits that always fits in an `i64`.
     const MAX_DIGITS: usize = 18;
     let is_part = |byte: &u8| matches!(byte, b'0'..=b'9' | b'-' | b'+' | b'.' | b'e' | b'E');
 

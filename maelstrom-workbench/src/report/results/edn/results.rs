@@ -215,7 +215,8 @@ fn checkers(workload: &str, run: &Run) -> Vec<(&'static str, &'static Shape, Val
         checkers.push(("workload", shape, Value::Object(members)));
     }
 
-    // Otherwise a run in which a node has crashed would be invalid though every checker says valid.
+    // Problems are listed like a checker's result. Without that, a run in which a node has crashed would be
+    // invalid although every checker says valid.
     if !run.problems.is_empty() {
         let errors = run.problems.iter().map(|problem| problem.text.as_str()).collect();
         checkers.push(("problems", &PROBLEMS, Value::object([("valid?", false.into()), ("errors", errors)])));

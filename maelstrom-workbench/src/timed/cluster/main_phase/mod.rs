@@ -48,7 +48,8 @@ pub(crate) struct MainPhase {
     /// The strategy of a search that causes faults, if one does.
     reactor: Option<Box<Reactor>>,
     ops: Ops,
-    /// It draws the operations, and lets the workload's generator have its share.
+    /// The derived load, if the test has one. It draws the operations, and leaves a share of them to the
+    /// workload's generator.
     pub(super) derived: Option<Box<DerivedCalls>>,
     /// Faults are drawn, or given by a schedule.
     generators: Vec<FaultGenerator>,

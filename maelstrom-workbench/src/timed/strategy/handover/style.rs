@@ -80,7 +80,7 @@ pub(super) enum Party {
 #[derive(Clone, Copy)]
 pub(super) enum Glitch {
     Drop,
-    /// Its messages are held for this many round trips.
+    /// The link's messages are held for this many round trips.
     Hold(u32),
 }
 

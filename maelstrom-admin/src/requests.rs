@@ -51,7 +51,7 @@ pub struct ListMembers {}
 /// Invites a node, and waits until it votes.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct AddMember {
-    /// Its name has the role of the members.
+    /// The node to add. Its name must have the same role as the names of the members.
     pub node: NodeId,
 }
 

@@ -89,21 +89,21 @@ pub const ELECTION_TIMEOUT_MS: u64 = 700;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// It knows no cluster.
+    /// The member does not know of any cluster.
     #[default]
     New,
-    /// It runs the service.
+    /// The member is the Raft leader, and runs the service.
     Leader,
-    /// It votes, and copies the leader's log.
+    /// The member votes, and replicates the leader's log.
     Follower,
-    /// It stands for election.
+    /// The member stands for election.
     Candidate,
     /// The change that gives it a vote is not committed yet.
     Joining,
-    /// It does not trust its disk yet. [`Status::recovery`] says why.
+    /// The member does not trust its disk yet. [`Status::recovery`] says why.
     Recovering,
-    /// It has applied other writes than its leader. It keeps its data, and takes no part. While there is no leader, all
-    /// members that differ from each other have this role.
+    /// The member has applied different writes than its leader. It keeps its data, and takes no part in the
+    /// cluster. While there is no leader, all members that differ from each other have this role.
     Diverged,
     /// An operator has removed it, or has not added it.
     NotAMember,

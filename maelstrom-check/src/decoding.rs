@@ -64,7 +64,7 @@ impl<R: Read> Read for Decoded<R> {
 mod tests {
     use super::*;
 
-    /// Also checks that it makes no difference where the input is split.
+    /// Decodes the bytes, and checks that the result is the same wherever the input is split.
     fn decode(bytes: &[u8]) -> Vec<u8> {
         let read = |(first, second): (&[u8], &[u8])| {
             let mut text = Vec::new();

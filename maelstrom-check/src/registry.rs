@@ -36,7 +36,7 @@ pub(crate) struct Workload {
 /// What the reads of a workload return.
 #[derive(Clone, Copy)]
 pub(crate) enum Reads {
-    /// Its checker fails a read that lacks an acknowledged write, or it has no reads.
+    /// The workload's checker fails a read that lacks an acknowledged write, or the workload has no reads.
     Binding,
     Sums,
     #[cfg_attr(not(feature = "txn"), expect(dead_code, reason = "only these workloads have transactions"))]

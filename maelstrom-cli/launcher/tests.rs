@@ -11,7 +11,8 @@ use std::{
 
 use tempfile::TempDir;
 
-/// It prints its directory, variables and arguments to stderr, and fails with the configuration `wrong`.
+/// A fake `cargo` that prints its directory, variables and arguments to stderr, and fails with the
+/// configuration `wrong`.
 const CARGO: &str = r#"#!/bin/sh
 printf '%s|' "$(pwd -P)" "$CARGO_TERM_QUIET,$CARGO_NET_OFFLINE" "$@" >&2
 [ "$6" = wrong ] && exit 101

@@ -160,10 +160,11 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome, suggestions: Suggestions) 
     add_diagnosis(&mut lines, plan, outcome, suggestions);
     lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     if run.verdict() == Verdict::Valid {
-        // Otherwise they are among the steps or the reasons.
+        // For a run that is not valid, the changes already appear among the steps or the reasons.
         lines.rows("changes", run.faults.summary_of_changes(u64::MAX).as_slice());
     }
-    // They are of the whole run, which `explain` and the report have.
+    // The measurements describe the whole run, so omit them after shrinking. `explain` and the report have
+    // them.
     if outcome.diagnosis.shrunk.is_none() {
         add_measurements(&mut lines, plan, run);
     }
@@ -176,7 +177,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome, suggestions: Suggestions) 
     }
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
     let suits_maelstrom = Flags::new(test).contrary_to_maelstrom().next().is_none();
-    // It takes some names for those of clients.
+    // Maelstrom treats some names that begin with `c` as those of clients.
     if suits_maelstrom && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
         lines.verbatim("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     }

@@ -3,7 +3,7 @@
 use std::{cell::Cell, time::Duration};
 
 thread_local! {
-    // It is constant and has no destructor, so it can be reached at any time.
+    // `SCHEDULER` has a constant initializer and no destructor, so it can be accessed at any time.
     static SCHEDULER: Cell<Option<Scheduler>> = const { Cell::new(None) };
 }
 

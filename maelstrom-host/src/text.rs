@@ -23,8 +23,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, Malformed> {
     Ok(text)
 }
 
-/// The same for a backup, which may not fit into memory. Malformed UTF-8 passes unchanged, and malformed UTF-16 is replaced, so the
-/// caller has to check the UTF-8 and the checksum.
+/// Decodes a stream, such as a backup, which may not fit into memory. Malformed UTF-8 passes unchanged, and
+/// malformed UTF-16 is replaced, so the caller has to check the UTF-8 and the checksum.
 #[cfg(feature = "hosting")]
 pub(crate) fn decode_stream(bytes: impl std::io::Read) -> impl std::io::BufRead {
     let text =

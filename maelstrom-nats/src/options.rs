@@ -196,7 +196,7 @@ impl Options {
     }
 
     fn add_tls(&self, mut options: ConnectOptions) -> Result<ConnectOptions> {
-        // Otherwise a missing file would look like a server that is down.
+        // Read the files up front, or a missing one would look like a server that is down.
         for file in [&self.ca, &self.certificate, &self.key].into_iter().flatten() {
             read(file)?;
         }

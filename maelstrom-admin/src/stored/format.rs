@@ -69,7 +69,7 @@ pub enum Content {
 pub struct Members {
     /// Two sets during a change.
     pub voters: Vec<BTreeSet<MemberId>>,
-    /// Also of those that are still catching up.
+    /// The names of all members, including those that are still catching up.
     pub names: BTreeMap<MemberId, String>,
 }
 

@@ -123,7 +123,7 @@ pub struct Cycle {
 /// A transaction of a [`Cycle`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Transaction {
-    /// Its name in the explanation: `T1`, `T2`, ….
+    /// The transaction's name in the explanation: `T1`, `T2`, ….
     pub name: String,
     /// The index of its completion in the history.
     pub index: usize,
@@ -195,7 +195,7 @@ pub struct Interval {
     pub invoked: usize,
     /// The index of its completion. `None` if its outcome is unknown.
     pub completed: Option<usize>,
-    /// Its process, as explanations name it: `process 3`.
+    /// The process that ran the operation, as explanations name it: `process 3`.
     pub process: String,
     /// What it did: `write 2`.
     pub label: String,

@@ -64,7 +64,7 @@ pub(super) fn check_registers(
         }
     }
 
-    // Such a `cas` may have replaced the first value before anybody saw that.
+    // An early `cas` with an unknown outcome may have replaced the initial value before anybody read it.
     let is_sighted = |key| sightings.iter().any(|it| it.key == key);
     let trials = early_open_swaps(history).filter(|(_, key, from)| is_sighted(*key) && tried.insert(*from));
 

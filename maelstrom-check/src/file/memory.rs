@@ -38,7 +38,7 @@ impl HistoryFile {
 impl Cost {
     fn of(shape: Shape) -> Self {
         let (per_entry, copies_of_values) = match shape.object {
-            // They look at one read at a time.
+            // These checkers look at one read at a time.
             Object::Set | Object::Bank => (200, 0),
             Object::Counter | Object::Generator => (150, 1),
             Object::Register | Object::Lock => (500, 1),

@@ -43,7 +43,8 @@ impl History {
         Ok((history, cut_off.is_some()))
     }
 
-    /// Also returns the error of a last line that was cut off.
+    /// Reads a history from JSON lines. If the last line was cut off, returns its error along with the
+    /// history.
     fn read_lines(input: impl BufRead) -> Result<(Self, Option<ReadError>), ReadError> {
         let mut input = decoded(input);
         let mut history = Self::new();

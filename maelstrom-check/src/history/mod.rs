@@ -45,7 +45,7 @@ use crate::limits::Budget;
 /// bytes per element. Other lists, as in `txn-list-append`, take 32 bytes per element.
 #[derive(Clone, Default)]
 pub struct History {
-    /// Those whose values are packed have `null`. The last one is never packed.
+    /// The entries in order. An entry whose value is packed has `null` here. The last entry is never packed.
     operations: Vec<Operation>,
     packed: Option<Box<Packed>>,
     /// The position of the other half of each operation, if it has one.

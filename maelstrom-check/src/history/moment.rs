@@ -16,13 +16,13 @@ use crate::checker::format;
 /// When an entry happened, or where it is in its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// Its time in a run.
+    /// The entry's time in a run.
     Nanoseconds(u64),
     /// The line on which it begins.
     Line(usize),
     /// The value of its field `index`.
     Index(usize),
-    /// Its number among all entries of the file, from 1.
+    /// The entry's number among all entries of the file, from 1.
     Entry(usize),
 }
 

@@ -13,7 +13,7 @@ pub const REQUEST_TYPES: &str = "request-types";
 /// A request that a node was to answer.
 #[derive(Clone, Copy, Debug)]
 pub struct SentRequest<'h> {
-    /// Its type.
+    /// The request's message type.
     pub name: &'h str,
     /// How it has ended. If not with a success, its error is that of the operation.
     pub kind: Kind,

@@ -19,13 +19,13 @@ pub enum Outcome {
     /// No reply came in time.
     #[default]
     NoReply,
-    /// It got an error after which it may have happened.
+    /// The operation got an error that leaves open whether it took effect.
     IndefiniteError,
-    /// It got an error after which it has not happened.
+    /// The operation got an error that says that it did not take effect.
     DefiniteError,
-    /// It got an error about the state, such as a failed precondition. That is an answer, too.
+    /// The operation got an error about the state, such as a failed precondition. That counts as an answer.
     Refused,
-    /// It succeeded.
+    /// The operation succeeded.
     Succeeded,
 }
 

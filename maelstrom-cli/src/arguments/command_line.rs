@@ -26,7 +26,7 @@ pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
     let has_partitions = plan.cluster.all_faults().any(|fault| fault.kind() == FaultKind::Partition);
     flags.set("--nemesis", has_partitions.then_some("partition"));
 
-    // It needs white space around the commas (`Quirk::ListsOfModels`).
+    // Maelstrom needs whitespace around the commas (`Quirk::ListsOfModels`).
     let models: Vec<_> = plan.test.options.checks.consistency_models.split(',').map(str::trim).collect();
     flags.set("--consistency-models", models.join(" , "));
 

@@ -21,7 +21,8 @@ pub(super) const NEVER: &str = "never";
 pub(crate) struct Faults {
     /// The faults that happen.
     pub(crate) active: Vec<Nemesis>,
-    /// Also those with the interval `never`. They have only their kinds and roles.
+    /// All faults that were named, including those with the interval `never`. Only their kinds and roles are
+    /// set.
     pub(crate) named: Vec<Nemesis>,
 }
 

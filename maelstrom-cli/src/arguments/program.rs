@@ -29,7 +29,7 @@ pub(super) fn find_for(option: &str, program: &Path) -> io::Result<PathBuf> {
             }
 
             let hint = Package::current().and_then(|package| package.hint_for_missing(option, program));
-            // Such a value looks like a command of a shell.
+            // A name without a directory looks like a shell command.
             let is_bare_name = program.parent() == Some(Path::new(""));
             let is_command =
                 is_bare_name && (option != "--bin" || hint.is_none() && find_in_path(program).is_some());

@@ -33,7 +33,8 @@ pub(super) fn read(
     let content = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
     let in_file = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
 
-    // Otherwise the comparison with the test has the error, and its line.
+    // If the schedule is malformed or its own nodes are not allowed, compare it with the test's nodes. That
+    // comparison reports the error and its line.
     let own = content.parse::<Schedule>().ok().filter(|own| latitude.allows(own, test.nodes));
     let replay = match &own {
         Some(own) => ScheduleReplay { nodes: &own.nodes, concurrency: own.concurrency, ..test },

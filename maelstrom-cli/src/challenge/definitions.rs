@@ -5,7 +5,7 @@
 use super::{evaluation::Criterion, extra_checks::ExtraCheck};
 
 pub(super) struct Challenge {
-    /// Its number: `3d`.
+    /// The challenge's number, such as `3d`.
     pub(super) name: &'static str,
     pub(super) title: &'static str,
     /// Arguments of `test`. The run has to be correct, and to meet the criteria.

@@ -53,7 +53,7 @@ pub(crate) struct OpenHistory {
     pub(crate) workload: String,
     path: PathBuf,
     checks: checker::Options,
-    /// Those about options that were not given.
+    /// The assumptions that were made about options that were not given.
     assumptions: Vec<String>,
 }
 

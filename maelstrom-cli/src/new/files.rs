@@ -13,7 +13,7 @@ const FOR_REAL_TIME: &str = include_str!("real_time.toml");
 
 const REPLICATED_NODE: &str = include_str!("../../templates/replicated.rs");
 const DOCKERFILE: &str = include_str!("../../templates/Dockerfile");
-/// It continues the last table of [`PROFILES`].
+/// The profile settings for openraft. They continue the last table of [`PROFILES`].
 const FOR_OPENRAFT: &str = "openraft.debug-assertions = false\nvalidit.debug-assertions = false\n";
 const RELEASE_PROFILE: &str = "[profile.release]\n";
 const OVERFLOW_CHECKS: &str =
@@ -24,7 +24,8 @@ const OVERFLOW_CHECKS: &str =
 pub(super) enum Libraries {
     /// Only what its workload needs, which compiles soonest.
     Minimal,
-    /// Those with which this program was built, so that the crate can reuse that build.
+    /// The features and the optimisation with which this program was built, so that the crate can reuse that
+    /// build.
     OfProgram,
 }
 
@@ -91,7 +92,7 @@ impl Files<'_> {
         fs::write(directory.join("Cargo.toml"), manifest(name, template, origin, libraries))?;
 
         if let Origin::Clone(clone) = origin {
-            // The same versions of dependencies are already downloaded.
+            // Reuse the clone's lock file, since those versions of the dependencies are already downloaded.
             fs::copy(clone.join("Cargo.lock"), directory.join("Cargo.lock"))?;
         }
         Ok(())

@@ -117,7 +117,7 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
             (result, None)
         }
     };
-    // Its first line is the verdict.
+    // The first line of the summary is the verdict.
     let (style, summary) = (Style::of_stdout(), result.to_string());
     let (verdict, details) = summary.split_at(summary.find('\n').unwrap_or(summary.len()));
     println!("{}{}", style.verdict(result.verdict(), &style.prose(verdict)), style.prose(details));

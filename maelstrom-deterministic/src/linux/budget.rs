@@ -16,7 +16,8 @@ const MAX_THREADS: usize = 4_096;
 
 static THREADS: AtomicUsize = AtomicUsize::new(0);
 
-/// It leaves half of what the system allows to others.
+/// The maximum number of node threads. It is at most half of the system's limit, which leaves the rest to
+/// others.
 static BUDGET: LazyLock<usize> = LazyLock::new(|| {
     let limits = [limit_of_user(), limit_of_container()].into_iter().flatten();
     limits.map(|limit| limit / 2).fold(MAX_THREADS, usize::min)

@@ -64,7 +64,7 @@ enum Generators {
     /// The thread has not asked for entropy, so it is as good as a new one.
     Unseeded,
     Seeded,
-    /// They should be new, but the node has all the threads that it can have.
+    /// The generators should be replaced by a new thread's, but the node has reached its limit of threads.
     Outdated,
 }
 

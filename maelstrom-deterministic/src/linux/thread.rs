@@ -35,7 +35,7 @@ pub(super) struct BorrowedThreads {
 struct BorrowedThread {
     baton: Arc<Baton>,
     handle: JoinHandle<()>,
-    /// Its work counts for the budgets of the owner.
+    /// Counts this thread's work towards its owner's budgets.
     helper: Helper,
     _counted: CountedThread,
 }

@@ -50,7 +50,8 @@ pub fn split(node_ids: &str) -> Vec<NodeId> {
     }
 }
 
-/// Also removes a byte-order mark, which `$(cat FILE)` passes on to an argument. It would become an invisible part of an id.
+/// Trims whitespace and a leading byte-order mark. `$(cat FILE)` passes that mark on to an argument, where it
+/// would become an invisible part of an id.
 pub fn trim(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim()
 }
@@ -62,7 +63,8 @@ fn has_variable_without_address(flag: &Arg) -> bool {
     takes_address && flag.get_env().and_then(variable).is_some_and(|value| !is_address(value))
 }
 
-/// It is silent about a variable that the given command would not have used.
+/// Warns about environment variables that should hold a listen address but don't. Variables that the given
+/// command would not have used are skipped.
 fn warn_of_variables_without_address(program: &Command, matches: &ArgMatches) {
     let Some((name, given)) = matches.subcommand() else { return };
     let flags = program.find_subcommand(name).into_iter().flat_map(Command::get_arguments);

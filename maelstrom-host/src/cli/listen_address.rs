@@ -16,7 +16,8 @@ const BACKLOG: u32 = 4_096;
 #[derive(Clone)]
 pub enum ListenAddress {
     Ip(SocketAddr),
-    /// It is looked up only for listening. A name server that is down at boot is no wrong command line, and has to lead to a restart.
+    /// A host name and a port. The name is resolved only when listening starts, because a name server that is
+    /// down at boot is not a usage error, and has to lead to a restart.
     Name(String, u16),
 }
 

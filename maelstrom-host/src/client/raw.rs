@@ -46,7 +46,8 @@ const OPENAPI_TIME: Duration = Duration::from_secs(15);
 /// The field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";
 
-/// Its user has to bound the number of calls.
+/// The client through which the gateway makes untyped JSON calls. Its queue is unbounded, so the caller has
+/// to limit the number of concurrent calls.
 #[derive(Clone)]
 pub(crate) struct RawClient {
     jobs: mpsc::UnboundedSender<Job>,

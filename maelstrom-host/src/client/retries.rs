@@ -21,18 +21,18 @@ pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(8);
 /// The bounds of the pause before the next attempt, after an error.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
-/// With their pauses, these outlast the longest startup wait.
+/// The maximum number of attempts. With their pauses, they outlast the longest startup wait.
 const MAX_ATTEMPTS: usize = 160;
 
-/// Its times count from the beginning of the call.
+/// The retry state of one call with an idempotency key. All times are measured from the start of the call.
 pub(super) struct Retries {
     /// The time of the next attempt, if there is one.
     pub(super) due: Option<Duration>,
     /// Only attempts before this time may start the handler.
     start_time: Duration,
-    /// Whether an open attempt is followed up before it is repeated,
+    /// Whether an open attempt is followed up before it is repeated.
     asks_first: bool,
-    /// and whether the node has then said that it does not know the key.
+    /// Whether the node has answered a follow-up by saying that it does not know the key.
     is_key_unknown: bool,
     sent: usize,
     /// The attempts without an answer, apart from follow-ups, which have no effect.

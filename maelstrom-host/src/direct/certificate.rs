@@ -53,7 +53,7 @@ impl Role {
 }
 
 impl Certificate {
-    /// It does not check the signature.
+    /// Parses a DER certificate, without verifying its signature.
     pub(crate) fn read(der: &CertificateDer<'_>) -> Result<Self> {
         let (_, parsed) = parse_x509_certificate(der)
             .map_err(|error| Error::abort(format_args!("the certificate is damaged: {error}")))?;

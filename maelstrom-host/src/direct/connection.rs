@@ -269,12 +269,14 @@ impl Sender {
         self.enqueue(self.budget_for(&frame), frame, max_delay)
     }
 
-    /// The same for a frame that may carry an idempotency key, which it must not outlast.
+    /// Queues a frame that may carry an idempotency key. Its time in the queue is limited, so that it is not
+    /// delivered after the key has expired.
     pub(super) fn send_keyed(&self, frame: Frame) -> Result<()> {
         self.enqueue(self.budget_for(&frame), frame, Some(delays::IN_CONNECTION))
     }
 
-    /// The same for a reply to a client. Its request has had its effect, so a burst must not cost it.
+    /// Queues a reply to a client. Replies have a budget of their own and never expire: the request has
+    /// already taken effect, so a burst must not cause its reply to be dropped.
     pub(super) fn send_to_client(&self, frame: Frame) -> Result<()> {
         self.enqueue(&self.replies, frame, None)
     }

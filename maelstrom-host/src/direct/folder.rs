@@ -47,7 +47,7 @@ pub(crate) const AFTER_LOST_KEYS: &str = "If the latest keys are lost, run `setu
 pub(super) const READ_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// Its clones share the latest contents that were sound.
+/// A handle to a credentials folder. All clones share the most recent contents that were valid.
 #[derive(Clone)]
 pub(crate) struct Folder(Arc<watch::Sender<State>>);
 
@@ -222,7 +222,8 @@ impl Contents {
         Ok(contents)
     }
 
-    /// It has to be the last check, since it records these contents as being in use.
+    /// Fails if these credentials trust a certificate authority that has been dropped. This has to be the
+    /// last check, since it records the contents as being in use.
     fn check_authorities(&self, path: &Path, dropped: &mut DroppedAuthorities) -> Result<()> {
         dropped.admit(&self.authorities, &read_dropped(&self.files.authorities)).map_err(|name| {
             wrong(&path.join(AUTHORITIES))(format!(

@@ -24,15 +24,15 @@ pub(super) const MAX_HEAD_BYTES: usize = FIXED_BYTES + u8::MAX as usize;
 pub(super) enum Kind {
     /// The first frame of each side. Its id is the version.
     Hello = 0,
-    /// It stands in for the hello of a host that accepts no connection. Its payload is an error.
+    /// Sent instead of the hello by a host that refuses the connection. The payload is an error.
     Refusal = 1,
     Ping = 2,
     Reply = 3,
-    /// Its name is the type.
+    /// A client's request. The frame's name is the message type.
     Request = 4,
     Discovery = 5,
     StatusPoll = 6,
-    /// Its name is the operation.
+    /// An operator's request. The frame's name is the operation.
     Operation = 7,
     /// A line from one node to another.
     Line = 8,

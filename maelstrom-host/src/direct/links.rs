@@ -135,7 +135,8 @@ impl Links {
         }
     }
 
-    /// Its code is 14 if each link needs a change of a file, and otherwise 11.
+    /// Returns an error that says why no host answers. The code is 14 (`abort`) if every link fails until
+    /// somebody changes a file, and otherwise 11 (`temporarily-unavailable`).
     pub(super) fn why_silent(&self) -> Error {
         let describe = |(member, state): (_, watch::Ref<'_, State>)| {
             state.failure(member).unwrap_or_else(|| format!("{member}: its node does not serve"))

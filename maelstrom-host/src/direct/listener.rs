@@ -33,20 +33,22 @@ use super::{
 use crate::host::RateLimitedLog;
 
 const MAX_UNREAD_BYTES_OF_MEMBERS: usize = 128 << 20;
-/// It is small, since a request waits behind all that a flood has put there.
+/// The capacity of the queue of frames from clients. It is small, because during a flood a new request waits
+/// behind everything in the queue.
 const MAX_UNREAD_BYTES_OF_CLIENTS: usize = 1 << 20;
-/// An error such as a lack of files would otherwise repeat at once.
+/// The pause after a failed `accept`. An error such as a lack of file descriptors would otherwise repeat at once.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Where a host's connections come from. It outlasts a [`Listener`].
 pub(crate) struct Port {
-    /// A single node has none.
+    /// The TCP listener and its credentials. `None` for a single node.
     pub(crate) network: Option<(TcpListener, Folder)>,
     /// The streams from this process.
     pub(crate) own: sync::Mutex<mpsc::UnboundedReceiver<DuplexStream>>,
 }
 
-/// Its connections end when it is dropped. A frame comes with the number of its connection.
+/// Accepts connections, and delivers each incoming frame with the number of its connection. Dropping the
+/// listener closes all its connections.
 pub(super) struct Listener {
     pub(super) from_members: Received<u64>,
     pub(super) from_clients: Received<u64>,
@@ -56,7 +58,8 @@ pub(super) struct Listener {
 
 struct Shared {
     run: String,
-    /// It is random, since a number is a part of each inbox, which must not be one of another host, or of an earlier run.
+    /// The number of the first connection. It is random, because connection numbers are part of inbox names,
+    /// which must not collide with those of another host or of an earlier run.
     first_number: u64,
     members: Arc<Queue<u64>>,
     clients: Arc<Queue<u64>>,

@@ -13,7 +13,8 @@ use crate::transport::names::check_id;
 /// The limit of a name in a certificate.
 const MAX_NAME_BYTES: usize = 64;
 
-/// It keeps the given order, since a node's data may depend on its position.
+/// The members of a service and their addresses. The given order is preserved, since a node's data may depend
+/// on its position in the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Members(Vec<(NodeId, Address)>);
 

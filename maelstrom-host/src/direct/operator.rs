@@ -30,7 +30,7 @@ use crate::{
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Those who wait for a reply, by the member and the id of their frame.
+/// The requests that wait for a reply, keyed by member and frame id.
 type Waiting = Arc<Mutex<HashMap<(NodeId, u64), oneshot::Sender<Bytes>>>>;
 
 pub(crate) struct Transport {

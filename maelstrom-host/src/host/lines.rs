@@ -17,9 +17,10 @@ pub(super) const STARTER: &str = "host";
 /// The name under which the host asks for a member's status. Like the next ones it has a blank, so no node or client can have it.
 pub(super) const WATCHER: &str = "the host";
 pub(super) const PROBER: &str = "the probe";
-/// An operator's name is this and its inbox.
+/// The prefix of an operator's name. The operator's inbox follows it.
 pub(super) const OPERATOR: &str = "operator ";
-/// The same for a client that asks for the OpenAPI document. Its request counts in no metric, and says nothing of the node's health.
+/// The prefix of the name of a client that asks for the OpenAPI document. Such a request is left out of the
+/// metrics and of the node's health.
 pub(super) const READER: &str = "reader ";
 
 /// A JSON object whose values are not parsed.

@@ -93,7 +93,7 @@ struct Life {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// It has not answered `init`.
+    /// The node has not answered `init` yet.
     Unknown,
     Plain,
     Replicated,

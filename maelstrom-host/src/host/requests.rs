@@ -38,7 +38,7 @@ pub struct Totals {
 
 struct Open {
     arrival: Instant,
-    /// Its type, if the metrics wait for its reply.
+    /// The request's message type, if its reply is to be counted in the metrics.
     kind: Option<Box<str>>,
     _reservation: Reservation,
 }

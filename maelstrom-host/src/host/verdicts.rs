@@ -8,7 +8,7 @@ use std::{
 use super::FREEZE_TIME;
 use crate::http_server::Verdict;
 
-/// Its clones share the verdicts.
+/// The host's latest health and readiness verdicts, shared among all clones.
 #[derive(Clone, Default)]
 pub struct Verdicts(Arc<Mutex<Option<Latest>>>);
 

@@ -216,7 +216,8 @@ mod tests {
 
     use super::*;
 
-    /// Its responses are longer than what fits between it and a client that does not read.
+    /// A site whose responses are too large for the socket buffers, so writing blocks if the client does not
+    /// read.
     struct Large;
 
     impl Site for Large {

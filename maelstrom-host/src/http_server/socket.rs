@@ -89,7 +89,8 @@ impl AsyncWrite for &Socket<'_> {
         }
     }
 
-    /// Otherwise the library would copy each body, and no budget would count that copy.
+    /// Reports support for vectored writes. Without it, the HTTP library would copy each body, and no budget
+    /// would count that copy.
     fn is_write_vectored(&self) -> bool {
         true
     }

@@ -53,7 +53,7 @@ struct Row {
     data_version: Option<u32>,
     /// The authorities that its host trusts.
     authorities: Option<Vec<String>>,
-    /// Its data from before conversions.
+    /// The copies of the node's data that were kept before migrations.
     copies: Option<Vec<KeptCopy>>,
 }
 
@@ -76,7 +76,7 @@ impl<T: OperatorTransport> Operator<T> {
         // One after the other, so that a majority is never busy.
         for node in Health::to_check(&reports) {
             let Some(check) = self.check_data(&node).await else {
-                // Its host says why.
+                // The check failed. Poll again, since the host's report says why.
                 reports = self.poll_status().await?;
                 break;
             };

@@ -24,9 +24,10 @@ pub(super) const LIFETIME: Duration = DAY.saturating_mul(100 * 365);
 
 pub(super) struct Authority {
     pub(super) service: String,
-    /// In PEM.
+    /// The authority's certificate, in PEM.
     pub(super) certificate: String,
-    /// It is random, so that another authority is unknown, and not a forger.
+    /// The authority's name. It is random, so that a certificate from another authority is reported as having
+    /// an unknown issuer, and not as forged.
     pub(super) name: String,
     key: KeyPair,
 }

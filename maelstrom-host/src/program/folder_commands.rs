@@ -241,7 +241,8 @@ fn warn_of_unlisted(setup: &Setup) {
     }
 }
 
-/// It is no error, since nodes that are not replicated can have any ids.
+/// Warns if the ids can't belong to one replicated service. This is not an error, since nodes that are not
+/// replicated can have any ids.
 fn warn_of_ids(members: &Members) {
     if let Some((one, other)) =
         members.ids().zip(members.ids().skip(1)).find(|(one, other)| one.role() != other.role())

@@ -179,7 +179,8 @@ async fn run(
     timeout(GATEWAY_STOP_TIME, gateway).await.unwrap_or(Ok(()))
 }
 
-/// It has a thread of its own, so reading HTTP takes no time from the loop that carries heartbeats.
+/// Runs the HTTP gateway on a thread of its own, so that reading HTTP does not delay the loop that carries
+/// heartbeats.
 async fn run_gateway(
     address: Option<ListenAddress>,
     service: String,

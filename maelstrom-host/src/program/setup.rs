@@ -111,7 +111,7 @@ impl Setup {
         }
     }
 
-    /// Also opens a directory in which `drop-old-authorities` has not finished.
+    /// Opens the directory even if `drop-old-authorities` has not finished in it.
     pub(super) fn open_during_drop(path: &Path) -> Result<Self> {
         let own = |name| path.join(AUTHORITY).join(name);
         let authority = Authority::read(&own(IDENTITY))?;

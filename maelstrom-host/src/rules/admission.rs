@@ -80,11 +80,11 @@ pub(crate) struct Decision {
 /// Why a host has to stop.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Refusal {
-    /// Its directory belongs to this service,
+    /// The host's data directory belongs to this other service.
     OtherService(Option<String>),
-    /// or to this node.
+    /// The host's data directory belongs to this other node.
     OtherNode(NodeId),
-    /// A restored cluster replaces its own. This lasts, even while that cluster is down.
+    /// A restored cluster replaces the host's cluster. This lasts, even while that cluster is down.
     Replaced,
     /// This node serves another cluster.
     OtherCluster(NodeId),
@@ -273,7 +273,7 @@ impl<'r> View<'r> {
         let fellows = self.cluster.iter().flat_map(|cluster| &cluster.hosts);
         let lost_directories = fellows.filter(|host| host.has_lost_directory).count();
 
-        // Such a majority could commit a write without this member.
+        // A majority that has lost its directories could commit a write without this member.
         if self.own.has_lost_directory || self.is_majority(lost_directories) {
             return Some(Obstacle::LostDirectory);
         }

@@ -17,7 +17,7 @@ use super::{
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct KeptCopy {
-    /// Its name in the data directory.
+    /// The copy's name in the data directory.
     name: String,
     pub(crate) bytes: u64,
     /// When it was written, as in RFC 3339.

@@ -100,7 +100,7 @@ impl Crash {
     }
 }
 
-/// It leaves out the key of a request, with which a reader could get the stored reply.
+/// Omits the idempotency key of a request, since anybody who reads it could fetch the stored reply.
 impl fmt::Display for Work {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.name.escape_debug();

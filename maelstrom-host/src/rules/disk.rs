@@ -84,7 +84,8 @@ impl DiskUse {
         (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes, is_member: report.is_replicated() })
     }
 
-    /// It is negative if the disk is running out. It does not change while the file grows and is compacted.
+    /// Returns the space beyond the minimum that the node needs, which is negative if the disk is running
+    /// out. The value does not change while the storage file grows and is compacted.
     pub(crate) fn spare_bytes(self) -> i64 {
         let signed = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
 

@@ -39,7 +39,7 @@ pub struct Report {
     pub(crate) unwritable: Vec<Unwritable>,
     /// What its node was running at its recent ends.
     pub(crate) suspects: Vec<Work>,
-    /// It may lack a new cluster, so use [`claim`](Self::claim()).
+    /// The claim as of the host's last decision. It may lack a new cluster, so use [`claim`](Self::claim()).
     pub(crate) claim: Claim,
     /// Whether its storage was deleted or moved while it ran.
     pub(crate) has_lost_directory: bool,
@@ -103,7 +103,7 @@ pub(crate) enum NodeState {
     Running,
     /// A replicated node has stopped answering its host.
     Stuck,
-    /// It has ended, and waits for its restart.
+    /// The node's process has exited, and waits to be restarted.
     Down,
 }
 

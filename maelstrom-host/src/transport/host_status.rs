@@ -21,9 +21,10 @@ pub struct HostStatus {
     pub takes_requests: bool,
     pub is_replicated: bool,
     pub leads: bool,
-    /// Whether it answers [`PROBE`] itself. That is always true, but a client that is not upgraded yet reads the field.
+    /// Whether the host answers [`PROBE`] itself. That is always true, but a client that is not upgraded yet reads the field.
     pub answers_probes: bool,
-    /// The same for the request for its program's OpenAPI document.
+    /// Whether the host itself answers the request for its program's OpenAPI document. That is always true,
+    /// but a client that is not upgraded yet reads the field.
     pub answers_openapi: bool,
     /// `None` unless a replicated member has said it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -344,7 +344,8 @@ impl Transport {
     }
 }
 
-/// Its code ends the retries, and says nothing about earlier attempts.
+/// Returns the error for a subject that the server refuses. The error code ends the retries, and says nothing
+/// about earlier attempts.
 fn not_permitted(action: &str, subject: &str) -> Error {
     Error::not_supported(format_args!("the NATS server does not permit this user to {action} to `{subject}`"))
 }

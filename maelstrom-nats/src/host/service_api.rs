@@ -47,7 +47,7 @@ pub(super) fn answer(
         }
         "STATS" => {
             let nanos = u64::try_from(requests.processing_time.as_nanos()).unwrap_or(u64::MAX);
-            // It may quote a request of any size.
+            // Truncate the error's text, since it may quote a request of any size.
             let last_error = requests
                 .last_error
                 .as_ref()

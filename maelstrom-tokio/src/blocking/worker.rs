@@ -103,7 +103,8 @@ impl Pool {
 impl Worker {
     /// Lets the node go on during a wait of the closure.
     fn pause(&self, wait: &ThreadWait<'_>) -> Option<WaitEnd> {
-        // Such a wait may be for a thread outside the simulation, which virtual time would leave behind.
+        // A wait without a timeout may be for a thread outside the simulation, which virtual time would leave
+        // behind.
         if wait.timeout.is_none() && !self.are_others_paused.get() {
             return None;
         }

@@ -226,7 +226,7 @@ impl<'h> Checker<'h> {
 }
 
 impl Anomaly<'_> {
-    /// Its name in Jepsen's results.
+    /// Returns the anomaly's name in Jepsen's results.
     fn name(self) -> &'static str {
         match self {
             Self::UnexpectedAccount(_) => "unexpected-key",

@@ -31,7 +31,7 @@ pub(super) struct Sightings {
 
 /// A successful read, with the first account of each kind that may be wrong.
 pub(super) struct Read<'h> {
-    /// It may lack its value.
+    /// The entry that completes the read. Its value may be missing.
     pub(super) completion: &'h Operation,
     pub(super) timing: Timing,
     pub(super) is_empty: bool,
@@ -62,7 +62,7 @@ impl<'h> Bank<'h> {
         for (invocation, _) in history.outline().invocations() {
             match invocation.f.as_str() {
                 "transfer" => bank.named.extend(accounts_of_transfer(invocation, known.as_ref())?),
-                // It may ask for some accounts only, or for one of several banks.
+                // A read with an argument may ask for only some accounts, or for one of several banks.
                 "read" if !invocation.value.is_null() => {
                     return Err(CheckError::shape(invocation, "nil, as it reads all accounts of one bank"));
                 }

@@ -28,7 +28,7 @@ const DEFAULT: &str = "strict-serializable";
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConsistencyModels {
-    /// Their places in the table, as bits.
+    /// A bit set of the models, indexed by their positions in the table.
     models: u64,
     /// Whether Maelstrom can parse the list that they were parsed from.
     is_known_to_maelstrom: bool,

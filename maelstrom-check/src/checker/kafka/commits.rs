@@ -61,7 +61,8 @@ pub(super) fn lost(operations: &Operations<'_>) -> Vec<LostCommit> {
             let began = operations.history.other_half(suspect.earlier).unwrap_or(suspect.earlier);
             // A node may list the offset after the one that was committed.
             let sources = suspect.now.into_iter().flat_map(|now| [now, now.saturating_sub(1)]);
-            // Otherwise another process can have committed the later offset since.
+            // Keep the suspect only if no commit of the lower offset can have taken effect after the earlier
+            // operation began. Such a commit, by another process, would explain the lower offset.
             sources.filter_map(|offset| commits.get(&(suspect.key, offset))).all(|last| *last <= began)
         });
     }

@@ -31,13 +31,13 @@ pub(super) fn check(history: &History, options: &Options) -> Result<CheckResult,
 
 /// Returns why Maelstrom's checker fails on a history, if it does (`Quirk::FailingKafkaChecker`).
 fn failure(operations: &Operations<'_>) -> Option<String> {
-    // Its plot of unseen messages needs the polls at the end, if there is anything to draw.
+    // Maelstrom's plot of unseen messages needs the polls at the end, if there is anything to draw.
     let last = operations.history.operations().last()?;
     let is_drawn = operations.keys.iter().any(|key| key.has_acknowledged || key.first_poll.is_some());
     if is_drawn && !["poll", "crash", "assign", "debug-topic-partitions"].contains(&last.f.as_str()) {
         return Some(format!("the last entry is a `{}`, and not one of the final polls", last.f));
     }
-    // It ignores sends without a completion.
+    // Maelstrom's checker ignores sends without a completion.
     let is_unsent = |message: &Message<'_>| message.first_reader.is_some() && message.writer.is_none();
     if let Some((id, message)) = operations.messages().find(|(_, message)| is_unsent(message)) {
         let (value, key) = (format::value(message.value), &operations.keys[id.key].name);

@@ -113,7 +113,7 @@ struct Consumer<'a> {
     assigned: &'a [usize],
     /// The last index of each key that it has polled.
     reached: BTreeMap<usize, usize>,
-    /// Its last poll, if that returned nothing.
+    /// The consumer's last poll, if that returned nothing.
     empty: Option<usize>,
 }
 

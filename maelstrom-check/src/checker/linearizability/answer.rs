@@ -12,9 +12,10 @@ use crate::{
 /// A reply with all its data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Answer {
-    /// The name of its error, if it is one. A node's own codes all have the same.
+    /// The name of the error, if the reply is one. All codes that a node defines share one name.
     pub error: Option<&'static str>,
-    /// Its fields, or null. Those of an error lack its text, and its code unless that is the node's own.
+    /// The fields of the reply, or null. For an error, the text is omitted, and so is the code unless the
+    /// node defines it.
     pub data: Value,
 }
 

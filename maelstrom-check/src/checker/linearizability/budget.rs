@@ -49,7 +49,8 @@ pub(super) struct SharedBudget {
     pub(super) total: Budget,
     /// The steps that an object may take, however many others there are.
     pub(super) per_object: u64,
-    /// The same for each of its calls, so that no history gets an unknown verdict merely for being long.
+    /// The steps that an object may take for each of its calls, so that no history gets an unknown verdict
+    /// merely for being long.
     pub(super) per_call: u64,
     /// Whether the check is [quick](crate::checker::Options::quick).
     pub(super) is_quick: bool,

@@ -41,7 +41,7 @@ impl<S: Specification> Counterexample<'_, S> {
         let misfit = self.calls.ok[prefix];
         let placed: BTreeSet<usize> = steps.iter().map(|step| step.call.invoked).compact_collect();
         let is_open = |call: &&Call| call.invoked < misfit.completed && !placed.contains(&call.invoked);
-        // Those that succeeded say more than old time-outs.
+        // List successful calls first, since they are more informative than old timeouts.
         let open = self.calls.ok[prefix + 1..].iter().chain(self.calls.indeterminate.iter().rev());
         let unplaced = suspects.iter().rev().chain(open.filter(is_open)).take(MAX_UNPLACED);
 

@@ -41,7 +41,7 @@ pub trait StateMachine {
 pub struct Request<'h> {
     /// The function, such as `read`.
     pub f: &'h str,
-    /// Its arguments by name, or null.
+    /// The request's arguments by name, or null.
     pub fields: &'h Value,
 }
 

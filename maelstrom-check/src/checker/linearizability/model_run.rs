@@ -71,7 +71,8 @@ impl Specification for ModelRun<'_, '_> {
         next
     }
 
-    /// It is not known of a handler. A refusal is only compared.
+    /// Whether the call was refused, in which case its reply is only compared and the state stays the same.
+    /// For any other call, it is unknown whether the handler changes the state.
     fn is_read_only(&self, effect: Effect) -> bool {
         self.exchanges.get(effect).returned.is_some_and(|returned| !returned.is_result())
     }

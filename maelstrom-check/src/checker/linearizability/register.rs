@@ -136,7 +136,7 @@ impl<'h> Register<'h> {
         Problem { calls, accesses: self.accesses.items(), value_count: self.values.items().len() }
     }
 
-    /// Its name in explanations: `key 0`, `the register`.
+    /// Returns the register's name in explanations: `key 0`, `the register`.
     fn name(&self) -> String {
         match self.single {
             Some(object) => object.name().to_owned(),

@@ -73,7 +73,8 @@ impl Outcome {
 /// The longest prefix that was linearized.
 #[derive(Default)]
 pub(super) struct Frontier {
-    /// Its length. The call at this place was never linearized together with all calls before it.
+    /// The length of the prefix. The call at this index was never linearized together with all calls before
+    /// it.
     pub(super) prefix: usize,
     /// All states that are possible after it. A search that knows more than to try orders may leave impossible ones in.
     pub(super) states: BTreeSet<State>,

@@ -23,7 +23,7 @@ pub(super) enum LockCall {
 const FREE: State = 0;
 
 impl SingleObject {
-    /// Its name in explanations.
+    /// Returns the object's name in explanations.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Register => "the register",

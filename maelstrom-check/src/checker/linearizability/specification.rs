@@ -78,10 +78,10 @@ pub(super) trait Specification: Sized {
     /// What a client did: `read 2 from key 0`.
     fn action(&self, effect: Effect) -> String;
 
-    /// The same as a noun: `the read of 2`.
+    /// Describes a call as a noun phrase: `the read of 2`.
     fn noun(&self, effect: Effect) -> String;
 
-    /// The same for a picture: `read 2`.
+    /// Describes a call as a short label for a diagram: `read 2`.
     fn label(&self, effect: Effect) -> String;
 
     /// Whether a call that can't be linearized is known to have read a state that the object had before it began.

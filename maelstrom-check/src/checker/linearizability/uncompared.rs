@@ -20,7 +20,7 @@ use crate::{
 pub struct Refusal {
     request: String,
     error: String,
-    /// A node's own codes all have the same name.
+    /// The name of the error. All codes that a node defines share one name.
     own_code: Option<i64>,
 }
 
@@ -29,7 +29,7 @@ pub struct Refusal {
 pub struct UncomparedErrors {
     /// The refusals of the model, and whether each ever had data.
     of_model: BTreeMap<Refusal, bool>,
-    /// The same of nodes.
+    /// The refusals of nodes, and whether each ever had data.
     of_nodes: BTreeMap<Refusal, bool>,
     /// The refusals that a node has given in a state in which the model would not.
     unexplained: BTreeSet<Refusal>,

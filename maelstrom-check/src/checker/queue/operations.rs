@@ -82,7 +82,7 @@ impl<'h> Queue<'h> {
         invocation: &'h Operation,
         definite: Option<&'h Operation>,
     ) -> Result<(), CheckError> {
-        // It may name one of several queues.
+        // An argument may name one of several queues, which this checker does not support.
         if !invocation.value.is_null() {
             return Err(CheckError::shape(invocation, "nil, as there is one queue"));
         }

@@ -14,7 +14,7 @@ pub(super) mod rel {
     pub(in super::super) const WR: u8 = 2;
     /// The second overwrote what the first had read.
     pub(in super::super) const RW: u8 = 4;
-    /// The same process ran both.
+    /// One process ran both transactions.
     pub(in super::super) const PROCESS: u8 = 8;
     /// The first completed before the second began.
     pub(in super::super) const REALTIME: u8 = 16;

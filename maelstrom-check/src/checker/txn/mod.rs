@@ -95,9 +95,10 @@ impl Dependencies<'_> {
         let is_in_elle = |(from, to, relations): (u32, u32, u8)| {
             let [from, to] = [from, to].map(|entry| self.transactions.entry(entry));
             match self.source {
-                // It ignores transactions that were never completed.
+                // Elle ignores transactions that were never completed.
                 Source::Lists(_) => !from.is_open() && !to.is_open(),
-                // It ignores transactions that did not succeed, but for completions after others.
+                // Elle ignores transactions that did not succeed, except as the targets of real-time edges if
+                // they were completed.
                 Source::Registers { .. } => {
                     from.kind == Kind::Ok
                         && (to.kind == Kind::Ok || relations & rel::REALTIME != 0 && to.is_completion())
@@ -148,7 +149,7 @@ fn check(shape: Shape, history: &History, options: &Options) -> CheckResult {
     }
     let cause = compat::cause_of_divergence(shape, options, &analysis, &outcome, has_searched);
     let result = outcome.check_result(&analysis.cases, witness(&analysis, &outcome, options));
-    // It takes much memory, and so does Maelstrom's judgement.
+    // Free the analysis first: it takes a lot of memory, and so does the Maelstrom-compatible check.
     drop(analysis);
     result.diverge(cause.and_then(|(quirk, text)| {
         let theirs = compat::check(shape, history, &options.compat(true)).verdict();

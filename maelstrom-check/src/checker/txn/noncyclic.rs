@@ -103,12 +103,12 @@ pub(super) fn common_anomalies(
     for (entry, _) in transactions.of_kind(Kind::Ok) {
         let mops = transactions.mops(entry);
         let is_repeated = |(at, mop): (usize, &Mop)| mops[..at].iter().any(|other| other.key() == mop.key());
-        // Otherwise there is nothing to contradict.
+        // A transaction can contradict itself only if it accesses a key twice.
         if !mops.iter().enumerate().any(is_repeated) {
             continue;
         }
         contradiction(transactions, entry, cases);
-        // Elle does not see those of registers.
+        // Elle does not detect future reads of registers.
         if transactions.shape.has_lists || !transactions.compat {
             future_read(transactions, entry, cases);
         }

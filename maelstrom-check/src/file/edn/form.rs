@@ -97,7 +97,7 @@ impl fmt::Display for Form {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Scalar(Value::Null) => f.write_str("nil"),
-            // Also the negative one.
+            // This pattern also matches negative zero.
             Self::Scalar(Value::Float(0.0)) => f.write_str("0.0"),
             Self::Scalar(value) => write!(f, "{value}"),
             Self::Keyword(name) => write!(f, ":{name}"),

@@ -37,7 +37,7 @@ pub(super) struct Reading {
     pub(super) assumptions: Vec<String>,
     /// Why the history is refused unless it is invalid: some results were set aside.
     pub(super) odd_result: Option<CheckError>,
-    /// Those to check it with.
+    /// The options with which to check the history.
     pub(super) options: Options,
 }
 

@@ -29,11 +29,11 @@ const AVAILABILITY: &str = "availability";
 pub(super) enum Judgement {
     Valid,
     Unknown,
-    /// It has ended at a limit of the simulation, which says nothing about its results.
+    /// The run ended at a limit of the simulation, which says nothing about its results.
     TooLarge,
-    /// Its results are right, but some operations did not succeed.
+    /// The run's results are correct, but some operations did not succeed.
     Unavailable,
-    /// It has failed, but the final reads may have come too early.
+    /// The run failed, but the final reads may have come too early.
     MaybeLate,
     /// A node has stopped answering, or has ended at a timeout. It may only have been slow.
     Silent,

@@ -47,7 +47,7 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
         (Err(error), _) => format!("ended early: {error}"),
         (_, Some(_)) => "was interrupted".to_owned(),
         (Ok(Ending::Stopped), _) => {
-            // It overrides `--search-time`.
+            // Name `--diagnosis-time`, since it overrides `--search-time`.
             format!("reached its time limit of {} s; `--diagnosis-time` sets another", limit.as_secs())
         }
         (Ok(Ending::Exhausted), _) => "has nothing left to try".to_owned(),

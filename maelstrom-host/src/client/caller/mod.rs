@@ -63,7 +63,7 @@ pub(super) struct Scope<'c> {
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Mode {
     Typed,
-    /// It has its own retries, and watches the hosts also while it is idle.
+    /// The gateway's client, which does its own retries and keeps watching the hosts while it is idle.
     Raw,
 }
 

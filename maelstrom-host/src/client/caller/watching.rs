@@ -31,8 +31,9 @@ impl<T: ClientTransport> Caller<T> {
             self.move_if_due().await;
         }
 
-        // Otherwise each request to a gateway would be retried before it tells the cause. A member that has lost its disk may just
-        // be the first to answer.
+        // Check for a cluster up front, or each request to a gateway would be retried before it reports the
+        // cause. Wait for more statuses first, since a member that has lost its disk may just be the first to
+        // answer.
         if self.mode == Mode::Raw {
             self.receive_until(ROUND, |caller| caller.attempts.hosts.require_cluster().is_ok()).await;
             self.attempts.hosts.require_cluster()?;

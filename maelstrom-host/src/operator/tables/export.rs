@@ -56,7 +56,8 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
     let (header, reader) = Reader::open(&name, &mut input)?;
     let outcome = write_directory(header, reader, directory);
 
-    // Otherwise the `backup` before the pipe would fail too, with an error that hides the cause.
+    // Drain stdin, or the `backup` at the other end of the pipe would fail too, with an error that hides the
+    // cause.
     if outcome.is_err() && backup.as_os_str() == "-" {
         io::copy(&mut input, &mut io::sink()).ok();
     }

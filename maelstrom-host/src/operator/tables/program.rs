@@ -50,11 +50,11 @@ pub(super) type Unread = BTreeMap<Field, Vec<UnreadMember>>;
 
 #[derive(Deserialize)]
 pub(super) struct UnreadMember {
-    /// Such as `value.address.City`.
+    /// The path of the JSON field, such as `value.address.City`.
     pub(super) path: String,
-    /// The number of rows that have it.
+    /// The number of rows that have the field.
     pub(super) rows: usize,
-    /// The place of one of them.
+    /// The place of one of those rows.
     pub(super) place: String,
     /// A member of the program that this row lacks, and whose name differs only in case or punctuation.
     pub(super) meant: Option<String>,
@@ -113,7 +113,7 @@ impl Program {
         let mut child = self.start(DESCRIBE, Stdio::null())?;
         let mut output = BufReader::new(child.stdout.take().expect("it is piped"));
 
-        // It has to end before the check begins, since its `main` may hold a port or a lock.
+        // Wait for the process to exit before the check begins, since its `main` may hold a port or a lock.
         let answer = async { (next_report(&mut output).await, child.wait().await) };
         let Ok((report, status)) = timeout(START_TIME, answer).await else {
             return Err(self.refusal(&format!("has not called `maelstrom::run` within {START_TIME:?}")));

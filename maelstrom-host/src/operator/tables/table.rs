@@ -40,7 +40,7 @@ pub(super) enum State {
 }
 
 struct Entry {
-    /// Its key in the storage.
+    /// The entry's key in the storage.
     place: Arc<str>,
     /// That key as the file spells it.
     given_place: Arc<str>,

@@ -21,9 +21,10 @@ use super::ports::{self, Ports};
 use crate::direct::members::{Address, Members};
 
 pub(super) const FILE: &str = "compose.yaml";
-/// It has the settings from which [`FILE`] is written.
+/// The file with the settings from which [`FILE`] is generated.
 pub(super) const DATA_FILE: &str = "deployment.json";
-/// It names the project, since Compose 1 refuses a `name` in the file itself.
+/// The file that sets the Compose project's name, since Compose 1 refuses a `name` in the Compose file
+/// itself.
 pub(super) const ENVIRONMENT_FILE: &str = ".env";
 /// Only [`ENVIRONMENT_FILE`] sets it, so the Compose file requires it. Compose 2 gives `COMPOSE_PROJECT_NAME` a value even without that file.
 const REQUIRED_VARIABLE: &str = "DOT_ENV_FILE";
@@ -35,7 +36,8 @@ const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-co
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ComposeFile {
-    /// It begins the names of the volumes. If a stored file has none, Compose takes the directory's name.
+    /// The Compose project's name, which is the prefix of the volume names. If a stored file has none,
+    /// Compose uses the directory's name.
     project: Option<String>,
     image: String,
     user: String,
@@ -52,7 +54,7 @@ struct Container {
     id: NodeId,
     /// The name of the Compose service.
     name: String,
-    /// Its name in Compose's network, unless it uses the machine's network.
+    /// The container's host name in Compose's network. `None` if it uses the machine's network.
     alias: Option<String>,
     http_port: u16,
     metrics_port: u16,
@@ -145,7 +147,7 @@ pub(super) fn other_files(directory: &Path) -> impl Iterator<Item = PathBuf> {
     OTHER_FILES.iter().map(|name| directory.join(name)).filter(|path| path.exists())
 }
 
-/// Otherwise the containers use the machine's network.
+/// Whether the containers can have a Compose network of their own. If not, they use the machine's network.
 pub(super) fn can_have_own_network(members: &Members) -> bool {
     members.addresses().all(|address| is_name_of_container(address, members))
 }

@@ -13,7 +13,7 @@ use crate::direct::folder::{read_text, wrong};
 
 pub(in crate::program) struct Stored {
     pub(in crate::program) file: ComposeFile,
-    /// It is `None` if the Compose file may be rewritten.
+    /// The manual edit that rewriting the Compose file would lose. `None` if the file may be rewritten.
     pub(in crate::program) edit: Option<Edit>,
 }
 
@@ -33,7 +33,8 @@ struct Data {
     compose: ComposeFile,
     /// The CRC-32 of the Compose file that was written with it.
     checksum: u32,
-    /// It reveals an edit that would give a member another volume.
+    /// A checksum of the settings that choose the volumes. It detects an edit that would give a member
+    /// another volume.
     volumes_checksum: u32,
 }
 

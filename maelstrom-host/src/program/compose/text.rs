@@ -34,7 +34,8 @@ impl ComposeFile {
         )
     }
 
-    /// It gets only the files that it needs, and not the operator's key. Its name leaves `prometheus` to an operator's own service.
+    /// Returns the Compose service for Prometheus. The container gets only the files that it needs, and not
+    /// the operator's key. The service is not called `prometheus`, so that an operator can use that name.
     pub(super) fn prometheus(&self) -> String {
         let published = format!("127.0.0.1:{}", self.prometheus_port);
         let (address, ports) = if self.has_own_network() {

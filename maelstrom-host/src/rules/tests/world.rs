@@ -17,7 +17,7 @@ const TICK: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Build {
     Shop,
-    /// The same without `Replicated`.
+    /// The shop without `Replicated`.
     Plain,
     /// Another service's. It stores by hand, so it starts on any data.
     Locks,

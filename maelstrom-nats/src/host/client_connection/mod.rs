@@ -42,7 +42,8 @@ const MAX_UNREAD_BYTES: usize = 16 << 20;
 const MAX_UNSENT_BYTES: usize = 128 << 20;
 pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// It does not reconnect, and ends when it is dropped.
+/// A host's connection to NATS for its clients' messages. It does not reconnect, and closes when it is
+/// dropped.
 pub(super) struct ClientConnection {
     input: mpsc::Receiver<(Incoming, Option<Reservation>)>,
     /// Tells it from the host's other connections.
@@ -54,7 +55,7 @@ pub(super) struct ClientConnection {
 }
 
 pub(super) enum Incoming {
-    /// It has no headers.
+    /// A message, without its headers.
     Message(Message),
     Error(String),
     /// The server has handled all that was sent before this [mark](ClientConnection::mark).
@@ -196,7 +197,7 @@ impl ClientConnection {
     }
 
     fn send(&self, bytes: Bytes) {
-        // It fails only if the connection has ended, which `next` reports.
+        // Sending fails only if the connection has ended, which `next` reports.
         self.output.send(Command::Write(bytes)).ok();
     }
 }

@@ -7,9 +7,10 @@ use std::{cell::Cell, mem::take};
 
 use maelstrom_host::__private::FOREIGN_INBOX;
 
-/// It is like the subject of a reply to another account.
+/// The subject on which a probe tests replies. It has the form of the subject of a reply to another account.
 const REPLY: &str = "_R_.$probe.reply";
-/// No list of permissions has it. A user who may publish here, but no [`REPLY`], is expressly denied replies. Any other may have
+/// A subject that no list of permissions has.
+/// A user who may publish here, but no [`REPLY`], is expressly denied replies. Any other may have
 /// `allow_responses`, or no clients in other accounts, so only a real reply can tell.
 const UNLISTED: &str = "$probe";
 /// The server logs each refusal. So after a harmless one, this many probes leave that message out.

@@ -70,7 +70,7 @@ impl Notices {
 }
 
 impl Subscriptions {
-    /// It replaces an earlier one to the same subject.
+    /// Subscribes to a subject, replacing any earlier subscription to it.
     pub(super) async fn add(&mut self, connection: &Connection, subject: String) -> Result<()> {
         let (stream, handle) = abortable(connection.subscribe(subject.clone()).await?);
         self.streams.push(stream);
@@ -88,7 +88,7 @@ impl Subscriptions {
         subjects.dedup();
 
         for subject in subjects {
-            // It fails only if the connection has given up, which ends all streams.
+            // Subscribing fails only if the connection has given up, which ends all streams.
             self.add(connection, subject).await.ok();
         }
     }

@@ -54,7 +54,7 @@ pub(super) enum MemberMail {
     NoReceiver,
 }
 
-/// Its number is the id of its subscription.
+/// The kind of a message from a client. Each discriminant is the id of the corresponding subscription.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ClientMail {
     /// From the queue group.

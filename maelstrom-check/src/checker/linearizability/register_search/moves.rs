@@ -32,9 +32,11 @@ const CONFIGURATION_COST: u64 = 3;
 /// What becomes of configurations for which there is no room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Excess {
-    /// They are dropped. An order leads to each that is left, so a prefix that is reached is linearizable.
+    /// The excess configurations are dropped. Each remaining one is the result of a legal order, so a prefix
+    /// that is reached is linearizable.
     Drop,
-    /// One that dominates them all replaces them. No order is lost, so a prefix that is not reached is not linearizable.
+    /// One configuration that dominates all the excess ones replaces them. No order is lost, so a prefix that is
+    /// not reached is not linearizable.
     Merge,
 }
 
@@ -44,7 +46,7 @@ pub(super) struct Moves<'w, 'p> {
     pub(super) excess: Excess,
     /// How many heads or tails there is room for.
     pub(super) room: usize,
-    /// Its bytes are those of `following`.
+    /// The remaining steps, and the remaining bytes for the configurations in `following`.
     pub(super) budget: Budget,
     pub(super) following: &'w mut Vec<Configuration>,
 }
@@ -213,7 +215,7 @@ impl Moves<'_, '_> {
                 };
                 let value = value.expect("a cas leads from one value to another");
 
-                // It need not happen, and nothing could follow it but a write.
+                // An indeterminate call need not take effect, so skip it if only a write could follow it.
                 let is_needed =
                     self.window.of(value).is_expected || from.owed & self.window.reads_of(value) != 0;
                 if matches!(choice, Choice::Indeterminate { .. }) && !is_needed {

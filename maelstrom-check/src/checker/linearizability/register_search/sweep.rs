@@ -12,9 +12,11 @@ use super::{
 /// The distance between the most recent layers that a trail keeps.
 const SPACING: usize = 8;
 
-/// The part of the memory that one layer may take. A trail has fewer than 50, and there are three trails at a time.
+/// One layer may take the memory divided by this number. A trail has fewer than 50 layers, and there are three
+/// trails at a time.
 const LAYERS_IN_MEMORY: u64 = 256;
-/// The same for the candidates for the next layer, which are copied when their list grows or is sorted.
+/// The candidates for the next layer may take the memory divided by this number. They are copied when their
+/// list grows or is sorted.
 const CANDIDATES_IN_MEMORY: u64 = 8;
 
 /// The configurations after a prefix of the successful calls. There is at least one.

@@ -26,13 +26,13 @@ pub(super) struct Window<'p> {
     pub(super) in_flight: Slots,
     /// The calls that change nothing.
     pub(super) reads: Slots,
-    /// Those of them that exclude one value.
+    /// The subset of `reads` that saw any value but a given one.
     differing: Slots,
     pub(super) writes: Slots,
     of_value: Vec<OfValue>,
     /// The indeterminate calls, by effect and then by invocation.
     pub(super) indeterminate: Vec<Call>,
-    /// Their groups, by their first invocation.
+    /// The groups of the indeterminate calls, ordered by their first invocation.
     pub(super) groups: Vec<Group>,
 }
 
@@ -209,7 +209,7 @@ impl<'p> Window<'p> {
                     self.of_value[from as usize].cas_from.indeterminate.push(group.clone());
                     self.of_value[to as usize].cas_to.indeterminate.push(group);
                 }
-                // It changes nothing, and need not have happened.
+                // These calls change nothing, and need not have taken effect.
                 Access::Read(_) | Access::Cas(..) | Access::Missing | Access::Differs(_) => {}
             }
         }

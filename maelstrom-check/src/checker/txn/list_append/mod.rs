@@ -78,7 +78,7 @@ fn duplicates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
         });
         let fields = [("duplicates", Value::object(duplicates))];
         cases.add_read(Anomaly::DuplicateElements, transactions, (entry, mop, repeated), &fields, |_| {
-            // Its first place may be cut out of the list.
+            // The excerpt of the list may omit the element's first occurrence.
             let element = format::value(transactions.value(list[repeated]));
             let element = if transactions.history.is_of_file() { &element } else { "an element" };
             format!("which has {element} more than once")

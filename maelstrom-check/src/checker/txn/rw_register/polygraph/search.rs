@@ -51,7 +51,7 @@ pub(super) enum Refutation {
     Initial,
     /// These edges lead from its second event to its first, so that it closes a cycle.
     Cycle(Vec<u32>),
-    /// It makes both alternatives of another choice impossible.
+    /// The alternative makes both alternatives of another choice impossible.
     Conflict(Box<Conflict>),
 }
 

@@ -71,7 +71,7 @@ impl Peers {
         majority_passes(voters, |id| *id == self.own || passes(self.answers(*id)))
     }
 
-    /// The same for the present voters.
+    /// Whether this member and the members whose answers pass are a majority of each current set of voters.
     pub(crate) fn is_majority(&self, passes: impl Fn(Answers) -> bool) -> bool {
         self.voters.iter().all(|voters| self.is_majority_of(voters, &passes))
     }

@@ -77,7 +77,8 @@ pub(crate) const MAX_LEADER_TIMEOUT: Duration = delays::IN_MEMBER;
 pub(crate) const CALLER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an operator's request waits for a new member, so that the cause of a delay reaches the operator in time.
 pub(crate) const JOIN_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_sub(LEADER_TIMEOUT);
-/// The same for a silent founder. The first election follows.
+/// How long an operator's request waits for a founder that does not answer. It leaves time for the first
+/// election.
 pub(crate) const FOUNDER_TIMEOUT: Duration = JOIN_TIMEOUT.saturating_sub(ELECTION_TIME);
 /// How long a backup is kept after its operator has last asked for it.
 pub(crate) const BACKUP_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_mul(3);

@@ -8,12 +8,12 @@ thread_local! {
     static FIRST: RefCell<Option<NotedPanic>> = const { RefCell::new(None) };
 }
 
-/// What a hook has seen of a panic.
+/// A panic, as recorded by a panic hook.
 #[derive(Debug)]
 pub struct NotedPanic {
-    /// Its payload, if that is a text.
+    /// The panic's payload, if that is a string.
     pub message: String,
-    /// As `file:line:column`.
+    /// The source location, as `file:line:column`.
     pub location: Option<String>,
 }
 

@@ -9,7 +9,8 @@
 use super::any_engine::{AnyEngine, Phase};
 use crate::node::{atomic::MAX_ROUNDS_OF_CALLBACKS, context::Immediate};
 
-/// It is small, because a node may divide long work into events in order to take input in between.
+/// The maximum number of rounds of zero-delay timers in one step. It is small, because a node may split long
+/// work into events in order to read input in between.
 const MAX_ROUNDS_OF_TIMERS: usize = 16;
 
 impl AnyEngine {

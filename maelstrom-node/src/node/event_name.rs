@@ -32,7 +32,7 @@ impl EventName {
         }
     }
 
-    /// The same for a method with `#[every]`, which users know as a timer.
+    /// Like `of_method`, for a method with `#[every]`, which users know as a timer.
     pub fn of_timer(variant: &'static str, method: &'static str) -> Self {
         Self { is_timer: true, ..Self::of_method(variant, method) }
     }

@@ -21,7 +21,8 @@ impl Identity {
     /// its `init`, nor of their roles, so only clients can be known by their names.
     pub(crate) fn is_client(&self, name: &NodeId) -> bool {
         let has_form = name.role() == "c" || is_reply_subject(name);
-        // It may go on with a client's request, such as `topology`.
+        // The sender of `init` counts as a client, since it may follow up with a client's request, such as
+        // `topology`.
         let is_starter = *name == self.starter && *name != self.id;
 
         (has_form || is_starter) && !self.node_ids.contains(name)

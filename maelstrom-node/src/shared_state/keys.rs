@@ -81,7 +81,7 @@ pub(crate) struct HeldReply {
 
 struct Running {
     request: Request,
-    /// Its entry, if the handler has returned without a reply.
+    /// The place of the key's `begun` entry, if the handler has returned without a reply.
     begun: Option<Place>,
     /// The entries of earlier calls of its session. They refuse late copies until this call has an entry.
     earlier: Vec<Place>,
@@ -103,7 +103,7 @@ pub(crate) struct Attempt {
 /// What becomes of an attempt that is not refused.
 pub(crate) enum Admission {
     First(Claim),
-    /// It was answered, or waits for the first.
+    /// The attempt is a retry. It has got the stored reply, or waits for the reply to the first attempt.
     Retry,
 }
 

@@ -27,7 +27,7 @@ pub enum RanHandler<'h> {
     Event {
         /// The method after its parts and its module, as in `election.time_out`.
         path: &'h str,
-        /// Its name in a sentence.
+        /// The handler's name, worded for use in a sentence.
         text: &'h dyn fmt::Display,
     },
     /// The handler of a message, a hook or a task. The task of an `async` handler has the name of its method.

@@ -184,7 +184,8 @@ impl Output {
             self.bytes.extend_from_slice(&from.0);
             write_string(&mut self.bytes, dest);
             self.bytes.extend_from_slice(br#","body":"#);
-            // Otherwise the last two bytes would double the buffer of a very long message.
+            // Reserve space for the closing bytes too. Otherwise those two bytes would double the buffer of a
+            // very long message.
             self.bytes.reserve(body.len() + 2);
             self.bytes.extend_from_slice(body);
             self.bytes.extend_from_slice(b"}\n");

@@ -12,7 +12,7 @@ pub(crate) trait Supervisor {
     /// Keeps the JSON of an activity where it outlives the process.
     fn note_activity(&self, json: &[u8]);
 
-    /// It is cheap if nothing is noted.
+    /// Clears the recorded activity. Cheap if no activity is recorded.
     fn clear_activity(&self);
 
     fn note_failing_timers(&self, json: &[u8]);

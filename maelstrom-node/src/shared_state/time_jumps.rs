@@ -11,17 +11,18 @@ use std::{
 
 use super::{Runtime, observed::notice::Notice};
 
-/// So many timers catch up in each period.
+/// The maximum number of overdue timers that fire per period.
 const MAX_CATCH_UPS: usize = 500;
 const CATCH_UP_PERIOD: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(crate) struct TimeJumps {
-    /// The jumps of the node's own clock since its start. `None` until time has jumped, in this life or before it.
+    /// The total length of the jumps of the node's own clock since its start. `None` until time has jumped,
+    /// in this incarnation or an earlier one.
     pub(crate) own: Cell<Option<Duration>>,
-    /// The same for the node within a wrapper. The wrapper's own clock never jumps.
+    /// The total length of the jumps for the node within a wrapper. The wrapper's own clock never jumps.
     pub(crate) of_inner: Cell<Option<Duration>>,
-    /// Wakes the task that runs that node.
+    /// Wakes the task that runs the inner node.
     pub(crate) inner_waker: RefCell<Option<Waker>>,
     /// Whether the current step runs timers. A timer that a request sets does not catch up.
     pub(crate) is_in_timer_step: Cell<bool>,

@@ -26,7 +26,8 @@ impl Checkpoint {
         let mut last = None;
 
         while let Some((line, batch)) = lines.next_batch()? {
-            // It may have been renamed, and after a power loss one file can have both names.
+            // A sealed copy may already have been renamed, and after a power loss one file can have both
+            // names.
             if batch == SEAL {
                 return Ok(None);
             }

@@ -28,7 +28,7 @@ struct Position {
 enum Place {
     Key(Arc<str>),
     DroppedPrefix,
-    /// It counts from the first entry that exists.
+    /// A log entry, counted from the first entry that has not been dropped.
     Entry(usize),
 }
 

@@ -255,7 +255,8 @@ pub(super) mod system {
         File::options().write(true).create_new(true).mode(PRIVATE).open(path)
     }
 
-    /// Its parents get the usual mode, since they may also lead to the directories of other users.
+    /// Creates a directory that only its owner can access. Missing parents get the default mode, since they
+    /// may also lead to the directories of other users.
     pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent)?;
@@ -317,12 +318,12 @@ pub(super) mod system {
     /// Without it, a directory can't be opened.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
-    /// The file gets the permissions that its directory passes on.
+    /// Creates a file, which inherits the permissions of its directory.
     pub(in crate::storage) fn create_private(path: &Path) -> io::Result<File> {
         File::create_new(path)
     }
 
-    /// The same holds for a directory.
+    /// Creates a directory, which inherits the permissions of its parent.
     pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
         std::fs::create_dir_all(path)
     }

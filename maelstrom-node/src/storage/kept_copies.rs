@@ -53,7 +53,7 @@ pub(crate) struct Unconverted {
     pub(crate) cluster: Option<String>,
 }
 
-/// It is set once a copy is durable, or has failed.
+/// The result of a backup copy, which is set once the copy is durable or has failed.
 pub type CopyOutcome = Rc<OnceCell<Result<()>>>;
 
 /// Returns the copies in a data directory, the earliest first. A node may be running on it.
@@ -88,7 +88,7 @@ impl Unconverted {
         let latest = numbers_in(directory)?.pop().unwrap_or(0);
 
         if self.is_in(&directory.join(name_of(latest))).unwrap_or(false) {
-            // Its process may have ended before that.
+            // The process that wrote the copy may have ended before it synced the directory.
             system::sync_directory(directory)?;
             return Ok(name_of(latest));
         }

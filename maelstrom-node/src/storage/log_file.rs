@@ -45,7 +45,8 @@ impl<F: DataFile> LogFile<F> {
             file.sync()?;
         }
 
-        // Also if nothing is cut off: an earlier process may have done that, and failed to sync it.
+        // Truncate and sync even if nothing is cut off: an earlier process may have truncated the file, and
+        // failed to sync it.
         file.truncate(contents.end)?;
         write_again(&mut file)?;
         file.sync()?;

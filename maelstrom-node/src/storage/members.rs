@@ -10,7 +10,7 @@ pub const VALUE_ROOT: &str = "value";
 /// A member of an object.
 #[derive(Debug)]
 pub struct Member<'m> {
-    /// Such as `value.rooms[].floor`. All elements of a list have the same path.
+    /// The field's path, such as `value.rooms[].floor`. All elements of a list have the same path.
     pub path: &'m str,
     /// The text of its value.
     pub value: &'m str,

@@ -90,7 +90,7 @@ pub(super) struct Lines<R> {
 }
 
 impl<R: BufRead> Lines<R> {
-    /// Also returns the first line, which it does not check.
+    /// Reads the header line without checking it. Returns the header, and a reader of the lines after it.
     pub(super) fn after_header(mut file: R) -> io::Result<(Vec<u8>, Self)> {
         let mut header = Vec::new();
         extend_line(&mut file, &mut header, MAX_HEADER_LEN)?;

@@ -29,7 +29,7 @@ enum Standing {
     Stopped,
     Silent,
     UnableToLead,
-    /// It may still lead with an older program.
+    /// The voter may still take over as the leader with an older program, so the migration waits for it.
     Awaited,
 }
 

@@ -113,7 +113,8 @@ impl Member {
                 return successor;
             }
 
-            // Also after a loss, so that one burst of slowness can't decide them all.
+            // Pause even after this leader has lost a comparison, so that one burst of slowness can't decide
+            // all comparisons.
             let spacing = successor.commit_time.saturating_mul(COMPARISON_SPACING);
             self.node.sleep(spacing.max(COSTLY_CHECK_INTERVAL)).await;
         }

@@ -165,7 +165,8 @@ impl Member {
         Ok(response)
     }
 
-    /// Also answers a [`PING`](crate::wire::PING) and a [`REPORT`](crate::wire::REPORT).
+    /// Answers a pre-vote. A [`PING`](crate::wire::PING) and a [`REPORT`](crate::wire::REPORT) use the same
+    /// message, and are answered here too.
     async fn pre_vote(&self, sender: &Peer, request: VoteRequest) -> Result<VoteResponse> {
         self.disk.learn(request.report.as_ref());
         if let Some(report) = request.report.as_ref().filter(|report| report.program.is_some()) {
@@ -202,7 +203,7 @@ impl Member {
             }
             Some(_) if to == self.link.id => Ok(Peer { id: from, name: message.src.clone() }),
             _ => {
-                // It has lost its disk, or has not heard of the bootstrap yet.
+                // This node has lost its disk, or has not heard of the bootstrap yet.
                 self.contacts.borrow_mut().add(&message.src);
                 Err(Error::abort("this node is not that member"))
             }

@@ -125,7 +125,8 @@ impl RaftLogStorage<Types> for Log {
             self.replica.append(entry.convert()).map_err(io::Error::other)?;
         }
 
-        // They are as good as durable, because no message leaves a node before its earlier writes are.
+        // The entries can be reported as durable, because no message leaves a node before its earlier writes
+        // are synced.
         flushed.io_completed(Ok(()));
         Ok(())
     }

@@ -65,7 +65,8 @@ impl Consensus {
             backoff: Some(format!("{0}ms {0}ms {0}ms", millis(POLL_INTERVAL))),
             enable_pre_vote: Some(true),
             enable_elect: !disk.is_recovering(),
-            // Otherwise a former leader would campaign at its start without a pre-vote, and depose its successor.
+            // With this option, a former leader would campaign at startup without a pre-vote, and depose its
+            // successor.
             enable_leader_restore: Some(false),
             // This lets the leader refill an old disk. The disk check keeps that disk from doing harm meanwhile.
             allow_log_reversion: Some(true),

@@ -11,7 +11,8 @@ use std::{
 
 use futures_util::task::AtomicWaker;
 
-/// It stays raised until the task has seen it. Any thread may raise it, as an injector of the service does.
+/// A flag that wakes one task, and stays raised until the task has seen it. Any thread may raise it, as an
+/// injector of the service does.
 #[derive(Default)]
 pub(crate) struct Signal {
     is_raised: AtomicBool,

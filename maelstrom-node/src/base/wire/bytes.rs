@@ -153,7 +153,8 @@ impl Hash for Bytes {
     }
 }
 
-/// It shows all bytes, because the model checker tells states apart by this text.
+/// Formats all bytes without truncation, because the model checker distinguishes states by their `Debug`
+/// text.
 impl fmt::Debug for Bytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut fields = f.debug_tuple("Bytes");
@@ -178,7 +179,8 @@ impl Serialize for Bytes {
     }
 }
 
-/// It also reads Base64 without padding, and the list of numbers that a `Vec<u8>` has written.
+/// Deserializes Base64, with or without padding. Also accepts the list of numbers that a `Vec<u8>` is
+/// serialized as.
 impl<'de> Deserialize<'de> for Bytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(BytesVisitor)

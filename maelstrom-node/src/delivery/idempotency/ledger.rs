@@ -63,12 +63,13 @@ pub(crate) struct Request {
 }
 
 pub(crate) enum Found {
-    /// The key is new. Its entry will replace these, of earlier calls of its session.
+    /// The key is new. Its entry will replace the `earlier` entries, which belong to earlier calls of the
+    /// same session.
     Nothing {
         earlier: Vec<Place>,
     },
     Entry(Entry),
-    /// Its session has gone on.
+    /// The key is outdated: its session has already made a later call.
     LaterCall,
 }
 
@@ -151,7 +152,7 @@ impl Ledger {
             return Ok(Found::Entry(entry));
         }
 
-        // Also without a `ttl`, since an earlier program may have had one.
+        // The retained keys are searched even without a `ttl`, since an earlier program may have had one.
         let retained = self.retained(storage).find(self.retention.borrow().live_expiries(), key)?;
         Ok(retained.map_or(Found::Nothing { earlier: Vec::new() }, Found::Entry))
     }

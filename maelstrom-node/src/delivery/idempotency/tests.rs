@@ -19,7 +19,7 @@ const BARE_ENTRY_BYTES: usize = 64;
 
 const PROMISED_TIME: Duration = Duration::from_secs(120);
 const KEYS: usize = 10;
-/// Its handler returns error 11 after it has written.
+/// The key whose handler returns error 11 after it has written.
 const FAILING_KEY: usize = 9;
 const STEPS: usize = 60;
 

@@ -49,7 +49,8 @@ pub(crate) struct KeyedRequest<'m> {
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Key<'k> {
-    /// It counts as chosen by the caller, since no form of a text proves otherwise.
+    /// A key that is a single string. It is treated as chosen by the caller, since nothing in the string can
+    /// prove that it was generated.
     Plain(Cow<'k, str>),
     /// A plain key that serves only one call, as its message says with `"generated":true`.
     Generated(Cow<'k, str>),

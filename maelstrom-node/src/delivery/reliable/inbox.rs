@@ -29,9 +29,10 @@ const HELD: &str = "$reliable/held";
 
 /// The maximum length of the names of all senders, beyond which only those in the node's `init` are added.
 const MAX_NAMES_BYTES: usize = 1 << 20;
-/// The number of a sender's replaced streams that are remembered.
+/// The maximum number of replaced streams that are remembered for one sender.
 const MAX_REPLACED: u64 = 1 << 10;
-/// The same for all senders together, beyond which only those in the node's `init` get more.
+/// The maximum number of replaced streams that are remembered for all senders together. Beyond it, only the
+/// senders listed in the node's `init` get more.
 const MAX_REPLACED_OF_ALL: u64 = 1 << 15;
 
 /// Decides which messages of a batch are new. The cursors are in the storage only.
@@ -55,12 +56,13 @@ pub(crate) struct Admission<'m> {
     pub(crate) doubt: Option<Doubt>,
 }
 
-/// What a receiver can't know. It goes on all the same, since its sender could not tell it either.
+/// A possible gap or duplicate in a stream, which the receiver logs. It handles the batch anyway, since the
+/// sender knows no more than it does.
 #[derive(Clone, Copy)]
 pub(crate) enum Doubt {
-    /// What became of the messages just before this number.
+    /// The receiver has no record of the messages just before this number.
     Gap { before: u64 },
-    /// The same, and whether a stream is one of those that it has forgotten.
+    /// Like `Gap`, and the stream may also be one that the receiver has handled before and forgotten.
     Forgotten { first: u64 },
 }
 

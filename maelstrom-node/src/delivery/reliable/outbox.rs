@@ -24,11 +24,13 @@ const MAX_QUEUE_BYTES: usize = 4 << 20;
 const MAX_QUEUE_BYTES_FOR_ANSWERS: usize = 2 * MAX_QUEUE_BYTES;
 /// The maximum length of the messages in a batch, unless it has only one.
 const MAX_BATCH_BYTES: usize = 64 << 10;
-/// The same for a receiver that is suspected to be down. Such a batch may be empty, and still gets an acknowledgement.
+/// The maximum length of the messages in a batch to a receiver that is suspected to be down. Such a batch may
+/// be empty, and still gets an acknowledgement.
 const MAX_PROBE_BYTES: usize = 256;
 
-/// The least wait for an acknowledgement, by the number of waits in vain. With the last, the receiver is suspected.
-/// The pauses have no jitter, which the model checker could only sample.
+/// The minimum acknowledgement timeout, indexed by the number of timeouts so far. At the last entry, the
+/// receiver is suspected to be down. The timeouts have no jitter, because the model checker could only sample
+/// it.
 const PAUSES: [Duration; 4] =
     [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), SUSPECTED_PAUSE];
 pub(super) const SUSPECTED_PAUSE: Duration = Duration::from_secs(2);

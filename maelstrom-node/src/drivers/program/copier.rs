@@ -21,10 +21,11 @@ use crate::{
     },
 };
 
-/// It has to be dropped before the directory's lock.
+/// Writes the backup copies of the data from before a migration. Must be dropped before the data directory is
+/// unlocked.
 pub(super) struct Copier {
     directory: PathBuf,
-    /// The data that the start has found, until its conversion is stored.
+    /// The data that the node found at startup, kept until its migration is stored.
     unconverted: Option<Snapshot>,
     running: Option<(JoinHandle<Result<String>>, CopyOutcome)>,
 }

@@ -19,7 +19,8 @@ use crate::{
 /// as requests, so usually there is one write per read.
 const MAX_OUTPUT_BYTES: usize = 256 << 10;
 
-/// The same for stored records: a node that stores all its state for each request would keep a copy per line of a read.
+/// Output is also written early once its storage records exceed this size. Otherwise a node that stores all
+/// its state for each request would buffer one copy per input line of a read.
 const MAX_WRITES_BYTES: usize = 8 << 20;
 
 /// Reading the clock takes as long as a small handler, so it is read once per this many lines.

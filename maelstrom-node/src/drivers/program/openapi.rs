@@ -38,10 +38,10 @@ const FILE_VARIABLE: &str = "MAELSTROM_OPENAPI";
 /// The environment variable with which the program prints its document, and exits.
 const PRINT_VARIABLE: &str = "MAELSTROM_PRINT_OPENAPI";
 
-/// It leaves time for a second start, within the 10 s that the workbench waits for `init_ok`. Like those, it leaves out the time without a
-/// processor.
+/// Timeout for building the OpenAPI document. It is short enough to allow one restart within the 10 s that
+/// the workbench waits for `init_ok`. Both timeouts exclude scheduler delay.
 const TIME_LIMIT: Duration = Duration::from_secs(5);
-/// No more than this counts of one wait, however late the waiting thread wakes.
+/// The maximum time that one wait counts towards the timeout, however late the waiting thread wakes.
 const WAIT_INTERVAL: Duration = Duration::from_millis(200);
 /// The document has to fit into a reply.
 const MAX_DOCUMENT_BYTES: usize = 4 << 20;
@@ -133,7 +133,7 @@ fn build_on_thread(messages: &'static Messages, steps: Option<File>) -> Result<S
     let folder = Arc::new(OnceLock::new());
     let own_folder = Arc::clone(&folder);
 
-    // Its name shows in the message of a stack overflow.
+    // The thread's name appears in the message of a stack overflow.
     let thread = thread::Builder::new().name("OpenAPI document".to_owned()).stack_size(STACK_BYTES);
     thread.spawn(move || {
         own_folder.get_or_init(|| fs::canonicalize("/proc/thread-self").ok());

@@ -18,7 +18,7 @@ pub(super) type SendMessages = Box<dyn FnMut(&Output)>;
 
 pub(super) struct OutputWriter<D: Directory> {
     output: Output,
-    /// It comes before the storage, which has the directory's lock.
+    /// Declared before `storage` so that it is dropped first, while the data directory is still locked.
     copier: Option<Copier>,
     /// If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,

@@ -7,11 +7,12 @@ use std::{collections::BTreeSet, time::Duration};
 
 #[derive(Default)]
 pub(super) struct OwnCalls {
-    /// Those that the test has not taken either.
+    /// The calls that were neither delivered to the node nor taken by the test.
     pub(super) undelivered: Vec<OwnCall>,
     pub(super) unanswered: BTreeSet<u64>,
     pub(super) replies: Vec<String>,
-    /// Whether the node has a loop of calls that only the network would pace. Each call then waits for its deadline, so that time passes.
+    /// Whether the node calls itself in an endless loop, which only network latency would slow down. Each
+    /// call is then delayed until its deadline, so that time advances.
     pub(super) are_endless: bool,
 }
 

@@ -79,11 +79,13 @@ pub(in crate::engine) struct Sandbox {
     threads: Option<Box<dyn NodeThreads>>,
     /// Whether the next step needs new thread-local generators.
     is_reseeded: bool,
-    /// In the model checker a step may depend only on what the search sees, so no generator is used in two.
+    /// Whether each step gets new thread-local random generators. The model checker needs that, because a
+    /// step may depend only on state that the search can see.
     renews_each_step: bool,
-    /// Those of the last step.
+    /// The time and the entropy seed of the last step.
     surroundings: Surroundings,
-    /// A hash of what may be in the node without showing: the keys of a `HashMap`, the time that a task has read.
+    /// A hash of the state that the node may hold without its `Debug` text showing it: the random keys of a
+    /// `HashMap`, or a time that a task has read.
     pub(in crate::engine) hidden: u64,
 }
 

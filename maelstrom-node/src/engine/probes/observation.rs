@@ -21,11 +21,11 @@ use crate::{
 /// The hash of a node's own fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StateHash {
-    /// The node implements `Hash`.
+    /// A hash from the node's `Hash` implementation.
     Exact(u64),
-    /// It covers what `Debug` shows, which need not be all.
+    /// A hash of the node's `Debug` text, which may not cover all of its state.
     Shown(u64),
-    /// The node does not implement `Debug`, or that says that it omits something.
+    /// No hash: the node does not implement `Debug`, or its `Debug` text indicates an omission.
     Hidden,
 }
 

@@ -51,7 +51,8 @@ impl AnyEngine {
         let Some(node) = &self.state else { return };
 
         self.timers().stop_recurring();
-        // It fails only for an interval that has become zero, with which the copy would not have started.
+        // Starting the timers fails only if an interval has become zero, and then the copy would not have
+        // started either.
         self.timers().start(node.timers()).ok();
     }
 

@@ -306,7 +306,7 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     fn apply(&mut self, delta: T::Delta) -> bool {
         note_effect(self.ctx);
 
-        // It is merged from its JSON, so this replica gets exactly what the others get.
+        // The delta is merged from its JSON form, so this replica gets exactly what the other replicas get.
         let written = Delta::checked(&delta).and_then(|delta| {
             self.refuse_erasure(&delta);
             self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string())

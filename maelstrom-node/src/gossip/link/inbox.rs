@@ -12,7 +12,8 @@ use crate::gossip::{
     wire::{Group, Number, PlaceInGroup, Receipt},
 };
 
-/// It may be dropped at any time, and so may any group that it holds. The sender learns of that from the next receipt.
+/// The receiving side of a gossip link: buffers the peer's changes until they can be merged. The inbox, or
+/// any group in it, may be dropped at any time. The sender learns of that from the next receipt.
 #[derive(Default, Hash)]
 pub(crate) struct Inbox {
     /// The batches that have arrived since the last message to the peer.

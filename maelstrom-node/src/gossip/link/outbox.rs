@@ -181,7 +181,8 @@ impl Outbox {
             repair.ask_again();
         }
 
-        // Otherwise each suspected peer could keep a snapshot of its own in memory.
+        // Rewinding frees the snapshot. Otherwise each suspected peer could keep a snapshot of its own in
+        // memory.
         if self.window.is_suspected() && self.covered_cursor(log).is_none() {
             self.rewind();
         }

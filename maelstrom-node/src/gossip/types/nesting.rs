@@ -31,7 +31,8 @@ pub struct Nesting<T: Merge> {
 
 /// A type that the maps can look into.
 pub trait Nested {
-    /// Its [`Merge::Delta`]. With `Merge` as a supertrait, rustc would report a missing `Default` once more.
+    /// The type's [`Merge::Delta`]. It is repeated here because, with `Merge` as a supertrait, rustc would
+    /// report a missing `Default` twice.
     type Delta;
 
     /// Returns what a delta does that an edit of a view has made.
@@ -65,13 +66,13 @@ pub trait Nested {
 /// What a delta does to a view.
 #[derive(Debug)]
 pub enum Effect {
-    /// Nothing.
+    /// The delta changes nothing.
     None,
-    /// It is merged into a leaf.
+    /// The delta is merged into the leaf at this path.
     Write(Path),
-    /// It adds an amount to a counter.
+    /// The delta adds an amount to the counter at this path.
     Add(Path, i128),
-    /// It removes all that is at or below a path.
+    /// The delta removes everything at or below this path.
     Remove(Path),
 }
 
@@ -80,13 +81,13 @@ pub enum Effect {
 /// A change has to end together with what it changes. Otherwise the removal of one entry would undo it in another.
 #[derive(Debug)]
 pub enum Claim<D> {
-    /// It changes nothing that this entry has.
+    /// The delta changes nothing that this entry has.
     None,
-    /// It belongs in each entry that says so.
+    /// The delta goes to every entry that returns `Whole`.
     Whole,
-    /// It belongs in one of the entries that say so.
+    /// The delta goes to exactly one of the entries that return `Once`.
     Once,
-    /// This entry needs that delta, wherever the whole one goes.
+    /// This entry needs the given partial delta, whichever entry gets the whole delta.
     Part(D),
 }
 

@@ -169,7 +169,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>> {
     /// Adds an element. Returns whether it is new to this replica.
     pub fn insert(&mut self, element: T) -> bool {
-        // It replaces the earlier insertions, which would pile up.
+        // The new insertion replaces the element's earlier insertions, which would otherwise accumulate.
         let earlier = self.insertions_of(&element).filter(|dot| self.understands(&dot.replica));
         let replaced: Vec<_> = earlier.map(DotRange::of).collect();
         let is_new = !self.get().is_some_and(|set| set.contains(&element));

@@ -125,7 +125,8 @@ fn report(runtime: &Runtime, name: String, handler: &str, complaint: &str) {
 
 /// Skips a part that a waiting task has borrowed.
 fn with_state(part: Option<&PartState>, node: &mut dyn AnyNode, work: &mut dyn FnMut(&dyn Any)) {
-    // Otherwise the step would take the fields of a copy for durable values that the node forgot to list.
+    // Collect and discard the durable values that `work` creates. Otherwise the step would report the fields
+    // of a copy as durable values that the node forgot to list.
     let _watch = Watch::begin();
 
     let Some(part) = part else { return work(node.any_state()) };

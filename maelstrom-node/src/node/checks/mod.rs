@@ -40,7 +40,7 @@ use crate::{
 };
 
 pub(crate) struct Checks {
-    /// Those of the node itself, and then of its parts.
+    /// The invariants of the node itself, followed by those of its parts.
     invariants: RefCell<Vec<Invariants>>,
     callbacks: RefCell<Vec<Immediate>>,
     /// The handler whose check waits for these callbacks.

@@ -23,7 +23,8 @@ pub fn shown(record: Option<&Json>) -> String {
     record.map_or_else(|| "no entry".to_owned(), |value| shortened(value.as_str()))
 }
 
-/// Also sorts the lists. Returns `None` if nothing is left.
+/// Removes the default values (zeros, `false` and empty collections) from a value, and sorts its lists.
+/// Returns `None` if nothing is left.
 pub(super) fn without_defaults(value: Value) -> Option<Value> {
     match value {
         Value::Null | Value::Bool(false) => None,

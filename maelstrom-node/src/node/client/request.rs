@@ -66,9 +66,9 @@ pub(crate) struct Request {
 /// The idempotency key of a request.
 #[derive(Clone)]
 pub(super) enum Key {
-    /// Made when the request is sent.
+    /// A key is generated when the request is sent.
     New,
-    /// The same, unless the call is declared read-only.
+    /// A key is generated when the request is sent, unless the call is declared read-only.
     ByDefault,
     Given(Rc<str>),
 }
@@ -201,7 +201,7 @@ impl Request {
 
         let (Some(key), Ok(payload)) = (&self.key, self.payload.clone()) else { return None };
         let runtime = &self.runtime;
-        // It belongs to the type within.
+        // The part's prefix belongs to the type of the wrapped request, not to that of the keyed envelope.
         let prefix = std::mem::take(&mut self.prefix);
 
         // Only a client of one service numbers its keys. A node's calls go to many receivers, and saved runs have their keys.

@@ -275,7 +275,7 @@ impl fmt::Debug for KeyValue {
 /// A client of the timestamp service, made by [`Context::lin_tso`](crate::Context::lin_tso).
 #[derive(Clone, Debug)]
 pub struct Timestamps(
-    /// It sends requests to any service.
+    /// The underlying client. Despite its name, `KeyValue` can send requests to any service.
     KeyValue,
 );
 

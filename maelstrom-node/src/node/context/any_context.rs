@@ -400,7 +400,8 @@ impl AnyContext {
 
     #[inline(never)]
     fn send_keyed_reply(&self, claim: Rc<Claim>, request: u64, payload: WritePayload<'_>) {
-        // It stays meanwhile, so that the error after a panic in `payload` is stored.
+        // The claim stays in place while the reply is written, so that the error after a panic in `payload`
+        // is stored under the key.
         self.claim.set(Some(Rc::clone(&claim)));
         claim.reply(&self.sender, request, payload);
         self.claim.set(None);

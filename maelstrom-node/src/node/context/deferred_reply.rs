@@ -227,7 +227,8 @@ impl<T> Drop for Reply<T> {
 
 impl<T> fmt::Debug for Later<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // It may hold a value, which fingerprints can't see.
+        // A `Later` may hold a value that fingerprints can't see, so the text for fingerprints indicates an
+        // omission.
         f.write_str(if f.sign_minus() { "Later(..)" } else { "Later" })
     }
 }

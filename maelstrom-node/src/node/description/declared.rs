@@ -47,15 +47,17 @@ pub struct Handled {
 /// What the signature of a handler says about its effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signature {
-    /// It takes `&self` and no context, and replies at once.
+    /// The handler takes `&self` and no context, and replies at once.
     Read,
-    /// It takes `&self` and the context, replies at once, and can have no effect through the context.
+    /// The handler takes `&self` and the context, replies at once, and can have no effect through the
+    /// context.
     ReadOfContext,
-    /// The same, but it may store or send something through the context.
+    /// The handler takes `&self` and the context, and replies at once, but may store or send something
+    /// through the context.
     ReadWithContext,
-    /// It takes `&mut self`, and replies at once.
+    /// The handler takes `&mut self`, and replies at once.
     Write,
-    /// It may wait, has no reply, or is not known.
+    /// The handler may wait or has no reply, or its signature is not known.
     Other,
 }
 
@@ -68,9 +70,9 @@ pub struct Shape {
 
 #[derive(Debug)]
 pub struct Field {
-    /// A flattened value uses it only if it has no fields of its own.
+    /// The field's name on the wire. A flattened value uses this name only if it has no fields of its own.
     pub name: &'static str,
-    /// Its name in Rust.
+    /// The field's name in Rust.
     pub ident: &'static str,
     pub aliases: &'static [&'static str],
     pub docs: Docs,
@@ -78,20 +80,21 @@ pub struct Field {
     pub inner_names: InnerNames,
     /// Finds the unknown fields within the value, in a request over HTTP.
     pub round_trip: Option<RoundTrip>,
-    /// Unlike the macro, it sees through aliases and type parameters.
+    /// Returns the name of the field's type. Unlike the macro, this function sees through aliases and type
+    /// parameters.
     pub type_name: fn() -> &'static str,
     pub has_own_encoding: bool,
     pub schema: SchemaSource,
 }
 
-/// How a message has a field.
+/// Whether a field is required, optional or flattened into its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presence {
-    /// It has to have it.
+    /// The message must have the field.
     Required,
-    /// It may leave it out.
+    /// The message may omit the field.
     Optional,
-    /// Its own fields are those of the message.
+    /// The fields of the value are fields of the message itself.
     Flattened,
 }
 

@@ -38,9 +38,9 @@ pub struct Parameter<'p, 'm> {
 /// The names by which a test can refer to one handler.
 #[derive(Debug)]
 pub struct HandlerNames {
-    /// As in `part.method`.
+    /// The handler's name, as `part.method`.
     method: String,
-    /// The same with modules, as an event has it.
+    /// The handler's name including its modules, as in the name of an event.
     path: String,
     /// The types of its messages.
     kinds: Vec<String>,

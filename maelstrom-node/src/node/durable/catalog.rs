@@ -12,9 +12,9 @@ use crate::{
     storage::{Batch, FieldHome, Record, Storage, Store},
 };
 
-/// The part of the storage that has a catalog under the name of each other part.
+/// The storage part that holds the catalogs, each under the name of the part that it describes.
 pub(super) const CATALOGS: &str = "$durable";
-/// The same for the names whose data has no owner.
+/// The storage part that lists, for each other part, the removed fields whose data has no owner.
 pub(super) const OWNERLESS: &str = "$durable/ownerless";
 
 /// The keys of a catalog with moved fields.

@@ -23,7 +23,7 @@ pub(super) fn refuse_replaced(
 ) -> Result<()> {
     let Some((removed, _)) = catalog.emptied(store).next() else { return Ok(()) };
 
-    // It has stored its result itself.
+    // `#[init]` has written to the storage, so it is assumed to have stored its result itself.
     if store.additions() > catalog.additions {
         return Ok(());
     }

@@ -23,7 +23,7 @@ use crate::{
 #[derive(Debug)]
 pub struct Listed {
     pub field: &'static str,
-    /// Its name in the storage.
+    /// The field's name in the storage.
     pub name: &'static str,
     pub size: usize,
     /// Passes the field of a node's state to a function.
@@ -75,7 +75,7 @@ pub trait TimersField<K> {
     fn lend(&mut self, work: Work<'_>) -> Result<()>;
 }
 
-/// The same in a node whose handlers take `&self`.
+/// Like `TimersField`, for a node whose handlers take `&self`.
 #[diagnostic::on_unimplemented(
     message = "this field is a `{Self}`, but its event takes a `{K}`, and `async` handlers take `&self`",
     label = "not a `RefCell<DurableTimers<{K}>>`",

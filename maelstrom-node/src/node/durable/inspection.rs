@@ -64,7 +64,8 @@ impl Registry {
         let outcome = catch_unwind(AssertUnwindSafe(|| self.save(store, Some(node), first_of_step)));
         let old_values = store.commit_with_old_values();
 
-        // Otherwise the records before a failure would count as those of `ctx.storage()`.
+        // Skip the records that were just saved. Otherwise the records written before a failure would be
+        // attributed to `ctx.storage()`.
         if !old_values.is_empty() {
             self.first_unsaved.set(store.next_record());
         }

@@ -17,9 +17,9 @@ use crate::{
 /// A durable field that a catalog lists.
 #[derive(Debug)]
 pub struct StoredField {
-    /// The storage of its part, which is empty for the node itself.
+    /// The storage name of the field's part, which is empty for the node itself.
     pub part: String,
-    /// Its name in the storage.
+    /// The field's name in the storage.
     pub name: String,
     /// Whether the last program has left its data without an owner, or has moved it away.
     pub is_former: bool,

@@ -307,7 +307,8 @@ impl Slot {
         work: impl Fn(&mut dyn Field, &FieldHome) -> Result<()>,
     ) -> Result<()> {
         let result = (self.listed.lend)(state, &mut |field| {
-            // It was assigned, taken or swapped, so what it remembers says nothing about these records.
+            // The field's value was assigned, taken or swapped, so its change tracking does not describe
+            // these records.
             if !field.tag().is(&self.value) {
                 mem::replace(&mut self.value, field.tag().adopt()).release();
                 field.set_owner(self.listed.field, self.is_under_test);

@@ -36,9 +36,10 @@ struct Label {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Status {
-    /// It is unchanged, and is a clone or comes from outside of the node, as a configuration or in a message.
+    /// The value is unchanged, and is either a clone or came from outside the node, such as in a
+    /// configuration or a message.
     Unseen,
-    /// A node knows of it, and does not store it.
+    /// A node has seen the value, but does not store it.
     Loose,
     Stored,
 }

@@ -27,7 +27,7 @@ pub struct Migration {
 
 /// The versions that a start has to store.
 pub(crate) struct Conversion {
-    /// Those of the parts without data.
+    /// The versions of the parts that have no stored data yet.
     new: Versions,
     raised: Vec<Raised>,
 }

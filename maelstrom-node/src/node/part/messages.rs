@@ -58,9 +58,9 @@ pub struct Messages {
     pub version: u32,
     /// The entries of `convert(…)`, in ascending order of their versions.
     pub migrations: &'static [Migration],
-    /// How long it keeps the idempotency keys that callers choose, or zero without that option.
+    /// How long the node keeps the idempotency keys that callers choose, or zero without that option.
     pub idempotency_ttl: Duration,
-    /// Its `#[loaded]` method.
+    /// The node's `#[loaded]` method.
     pub loaded: Option<LoadedHook>,
     /// The `#[invariant]` methods of the node itself.
     pub invariants: &'static [Invariant],

@@ -65,7 +65,7 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
         i += 1;
     }
 
-    // Otherwise a caller could get around the owner.
+    // The owner must override all aliases of the handler too. Otherwise a caller could bypass the owner.
     let prefix = kind.split_at(original.prefix_len).0;
     let mut i = 0;
     while i < original.messages.handled.len() {

@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) struct Started {
     pub(crate) state: Box<dyn AnyNode>,
-    /// Its durable fields, which whoever keeps the state has to register in the same step.
+    /// The node's durable fields. The code that keeps the state must register them in the same step.
     pub(crate) fields: Option<Loaded>,
 }
 

@@ -43,27 +43,29 @@ pub struct Evidence {
 /// Something that a handler has done at least once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fact {
-    /// It has ended without an error.
+    /// The handler has ended without an error.
     Succeeded,
-    /// It has returned an error that nobody receives.
+    /// The handler has returned an error that nobody receives.
     FailedUnseen,
-    /// It is an event that is not tried again, and has returned an error that neither a timeout nor an outage explains.
+    /// The handler of an event that is not retried has returned an error that neither a timeout nor an outage
+    /// explains.
     Lost,
-    /// It has returned the error `crash`.
+    /// The handler has returned the error `crash`.
     Crashed,
-    /// It has stored something. That is known only of the synchronous handlers of an atomic node.
+    /// The handler has stored something. This is tracked only for the synchronous handlers of an atomic node.
     Wrote,
-    /// It has reordered a list in a durable field before a definite error. The name is that field's.
+    /// A handler has reordered a list in a durable field before returning a definite error. This fact is
+    /// recorded under the field's name.
     Reordered,
-    /// It has waited for a condition, as a long poll does.
+    /// The handler has waited for a condition, as a long poll does.
     Waited,
-    /// It has not answered when the run ends.
+    /// The handler has not replied by the end of the run.
     Open,
-    /// It is open, and no time limit will end its wait.
+    /// The handler is `Open`, and no timeout will end its wait.
     Unanswered,
-    /// It is unanswered, and holds something for which another task waits.
+    /// The handler is `Unanswered`, and holds something, such as a lock, that another task waits for.
     Blocking,
-    /// A new message has ended its wait, so it also waits for other things than locks.
+    /// A new message has ended the handler's wait, so the handler also waits for things other than locks.
     Signalled,
 }
 

@@ -202,7 +202,8 @@ impl Fingerprints {
         let fingerprints = Rc::clone(self);
         Box::pin(async move {
             poll_fn(|context| {
-                // It can pass on what it knows to the tasks after it.
+                // The task can pass what it knows to the tasks that run after it, so its name becomes part of
+                // the step's name.
                 fingerprints.mix(fingerprints.tasks.borrow().get(&id));
 
                 let before = fingerprints.step.get();

@@ -62,11 +62,11 @@ pub(crate) struct Observed {
 /// Something that a node can read through its context, and that no request determines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Circumstance {
-    /// Either of its clocks.
+    /// The node's monotonic clock or its wall clock.
     Clock,
-    /// Its random generator.
+    /// The node's random generator.
     Chance,
-    /// Its own name, or the names of all nodes.
+    /// The node's own name, or the names of all nodes.
     Names,
 }
 

@@ -58,13 +58,14 @@ pub struct DataName {
 /// How a program relates to some stored data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ownership {
-    /// It declares this field or part.
+    /// The program declares this field or part.
     Declared,
     /// The data needs no owner, usually because a start has read or removed it.
     Claimed,
-    /// It has left the data alone.
+    /// The program has neither read nor removed the data.
     Unclaimed,
-    /// It has left the data alone, but has no durable fields at all. So its handlers may well use `ctx.storage()`.
+    /// The program has neither read nor removed the data, but declares no durable fields at all. So its
+    /// handlers may well access the data through `ctx.storage()`.
     Unknown,
 }
 

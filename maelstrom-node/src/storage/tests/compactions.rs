@@ -13,7 +13,8 @@ use super::{
 
 const SMALL_STEPS: Limits = Limits { step_bytes: 50, ..APPENDING };
 
-/// Its append shows if it is lost, repeated or out of order.
+/// Returns a random batch. The batch includes a log append, which reveals whether it was lost, repeated or
+/// reordered.
 fn random_batch(random: &mut ChaCha8Rng, number: u64, keys: u32) -> Batch {
     let key = random.random_range(0..keys);
     let write = match random.random_range(0..8) {

@@ -215,7 +215,7 @@ proptest! {
         for (process, power_loss) in choices {
             world = world.after(*process.get(&world.next_processes())).map_err(TestCaseError::fail)?;
 
-            // Also where the sequence goes on without one.
+            // Check a power loss after every process, even if the sequence continues without one.
             let events = [*process.get(&power_losses), Event::Process(None)];
             events.iter().try_fold(world.clone(), |world, event| world.after(*event)).map_err(TestCaseError::fail)?;
 

@@ -62,14 +62,14 @@ pub(super) enum Operation {
 /// What goes wrong in an operation.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fault {
-    /// The process ends before it.
+    /// The process is killed before the operation.
     Kill,
-    /// It fails, and has no effect.
+    /// The operation fails, and has no effect.
     Error,
-    /// It fails after half of a write, or after all of a rename.
+    /// The operation fails after half of a write, or after all of a rename.
     Torn,
     FailedSync(Survivors),
-    /// It succeeds, but clean pages are dropped from the cache before it.
+    /// The operation succeeds, but clean pages are evicted from the page cache before it.
     Eviction,
 }
 

@@ -213,7 +213,7 @@ fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (us
                     let text = String::from_utf8_lossy(bytes);
                     let contents = match read(bytes) {
                         Ok(contents) => contents,
-                        // Such a start cuts the file there.
+                        // A start that truncates first cuts the file at this offset.
                         Err(Unreadable::Damaged { offset, remedy: Remedy::CutOrRepeatStart, .. }) => {
                             refused += 1;
                             read(&bytes[..usize::try_from(offset).unwrap()]).unwrap()

@@ -33,7 +33,7 @@ use self::{
 /// Data that is lost when a text is deserialized and serialized again.
 #[derive(Debug, PartialEq)]
 pub struct Unknown {
-    /// Such as `.rooms[].floor`. All elements of a list have the same path.
+    /// The path of the data, such as `.rooms[].floor`. All elements of a list have the same path.
     pub path: String,
     /// The kind of the data.
     pub kind: UnknownKind,

@@ -69,9 +69,9 @@ impl Logger {
 enum Trouble {
     /// Only lost replies and late copies.
     Network,
-    /// Also kills and changes to a node that knows only plain keys.
+    /// Network faults, plus kills and the node's replacement by one that knows only plain keys.
     Replacements,
-    /// Also restores, abandoned calls, new callers and a full ledger.
+    /// All of the above, plus restores from backups, abandoned calls, new callers and a full ledger.
     All,
 }
 

@@ -39,7 +39,8 @@ pub(in crate::drivers::program) fn supervisor() -> Option<Rc<dyn Supervisor>> {
 }
 
 impl ActivityFile {
-    /// It needs no sync, since only the process ends.
+    /// Writes a line into its slot of the file. No fsync is needed: the line has to survive the end of the
+    /// process, but not a power loss.
     fn write(&self, slot: Range<usize>, line: &[u8]) {
         let line = if line.len() <= slot.len() { line } else { b"\n" };
         let _ = self.file.write_all_at(line, slot.start as u64);

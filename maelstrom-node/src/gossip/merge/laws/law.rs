@@ -9,7 +9,7 @@ use crate::gossip::{Merge, merge::delta::write_delta};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Law {
-    /// The same deltas in the same order give equal states.
+    /// Merging the same deltas in the same order gives equal states.
     Determinism,
     /// A delta is the same after it was written as JSON and read again.
     Json,

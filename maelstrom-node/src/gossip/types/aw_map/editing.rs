@@ -69,7 +69,8 @@ where
 
         for (dot, additions) in self.received_at(&path) {
             match additions {
-                // Its author may have added more.
+                // The replica that owns this dot may have added more in the meantime, so only the additions
+                // seen here are undone.
                 Some(additions) if dot.replica != author => deltas.push(AwMapDelta::undoing(dot, additions)),
                 _ => removed.push(dot),
             }

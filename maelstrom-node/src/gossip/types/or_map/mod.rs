@@ -71,7 +71,7 @@ pub struct OrMapDelta<K, D> {
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Entries<V> {
     by_dot: BTreeMap<Dot, V>,
-    /// Their merge, if there are several. A view or a copy has only this.
+    /// The merge of the entries, if there are several. A view or a deserialized copy has only this value.
     merged: Option<V>,
 }
 

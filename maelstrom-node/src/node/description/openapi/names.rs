@@ -11,10 +11,11 @@ pub(super) const ERROR: &str = "ErrorReply";
 #[derive(Clone)]
 pub(super) struct Name {
     pub(super) wanted: String,
-    /// The same with the paths of modules.
+    /// The wanted name, qualified with module paths.
     qualified: String,
-    /// The same without type arguments, and with `Input` only if a reply has the type, too. A body or a variant that contains the type
-    /// does not take this name, since a reader would expect the type behind it.
+    /// The wanted name without type arguments, and with `Input` only if a reply has the type, too. A body or
+    /// a variant that contains the type does not take this name, since a reader would expect the type behind
+    /// it.
     short: String,
 }
 

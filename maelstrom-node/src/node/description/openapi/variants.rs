@@ -10,7 +10,7 @@ pub(super) const CHOICES: [&str; 2] = ["oneOf", "anyOf"];
 /// The field that holds the tag of an enum.
 pub(super) struct Discriminator {
     pub(super) field: String,
-    /// Its value in each variant.
+    /// The value of the tag in each variant.
     pub(super) values: Vec<String>,
 }
 

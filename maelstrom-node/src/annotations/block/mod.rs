@@ -11,8 +11,8 @@ pub mod protocol {
     pub use super::node::{deny_unknown_fields, derive, names, peers_only, rename_all};
 }
 
-/// `crate = path` sets the path by which generated code names this crate. The default is `::maelstrom`. Set it if you have renamed the
-/// dependency, or use it through another crate.
+/// `crate = path` sets the path that generated code uses for this crate. The default is `::maelstrom`. Set it
+/// if you have renamed the dependency, or use it through another crate.
 ///
 /// ```
 /// use maelstrom as runtime;

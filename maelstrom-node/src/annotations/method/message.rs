@@ -61,8 +61,8 @@ pub use super::rpc::{alias, deny_unknown_fields, name, overrides, peers_only};
 /// ```
 pub mod optional {}
 
-/// Resends a one-way message until it is acknowledged. A receiver handles all reliable messages from one sender once, in the order in
-/// which they were sent.
+/// Resends a one-way message until it is acknowledged. Delivery is exactly-once and FIFO: a receiver handles
+/// each reliable message of a sender once, in the order in which the messages were sent.
 ///
 /// The typed client returns a `Result<()>`, which is `temporarily-unavailable (11)` if the [queue](crate::PeerHandle::send_reliably) is
 /// full. The handler can't be `async`, and an [`atomic`](crate::annotations::block::node::atomic) node can't send such a message.

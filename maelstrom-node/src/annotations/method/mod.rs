@@ -32,7 +32,7 @@ pub mod every {
     /// `jitter = 50ms` delays each run of the timer by a random time below this limit, so that nodes do not all act at the same moment. The
     /// delays do not add up.
     ///
-    /// It takes the units of the interval, or an expression of type `Duration`.
+    /// The option takes the units of the interval, or an expression of type `Duration`.
     ///
     /// ```
     /// # use maelstrom::testing::TestNode;
@@ -80,11 +80,13 @@ pub mod every {
 /// assert!(node.state().held.is_empty());
 /// ```
 ///
-/// It has no options. [`Context::after`](crate::Context::after) returns a [`Timer`](crate::Timer), which can cancel the event. Events
-/// also come from an [`Injector`](crate::Injector) or a [callback](crate::Context::callback).
+/// The annotation has no options. [`Context::after`](crate::Context::after) returns a
+/// [`Timer`](crate::Timer), which can cancel the event. Events also come from an
+/// [`Injector`](crate::Injector) or a [callback](crate::Context::callback).
 pub mod event {}
 
-/// Creates the node when the `init` message arrives. Without such a method, the node starts as its `Default`.
+/// Creates the node when the `init` message arrives. Without such a method, the node's initial state is its
+/// `Default` value.
 ///
 /// The method may take `ctx: &Context<Self>`, and a configuration by value (see [`run_with`](crate::run_with)). It returns `Self` or
 /// `Result<Self>`, and may be `async`. The annotation has no options.
@@ -105,16 +107,18 @@ pub mod event {}
 /// assert_eq!(TestNode::<Voter>::new("n1", ["n1", "n2", "n3"]).state().majority, 2);
 /// ```
 ///
-/// Until an `async` `#[init]` has returned, messages are queued, and timers and tasks do not run. An error there ends the program, so
-/// retry calls to services. Do not call other nodes there: two nodes that do so wait for each other.
+/// Until an `async` `#[init]` has returned, messages are queued, and timers and tasks do not run. An error
+/// there ends the program, so retry calls to services. Do not call other nodes there: two nodes that call
+/// each other in `#[init]` deadlock.
 ///
 #[doc = include_str!("../../../docs/annotations/start.md")]
 pub mod init {}
 
-/// Runs at the end of each start, when [durable fields](crate::Durable) have their stored values and the parts have started. Use it to
-/// rebuild state from stored data.
+/// Runs at the end of each startup, when [durable fields](crate::Durable) have their stored values and the
+/// parts have started. Use it to rebuild state from stored data.
 ///
-/// It runs before any message or timer, and can't be `async`. An error fails `init`. The annotation has no options.
+/// The method runs before any message or timer is handled, and can't be `async`. If it returns an error, the
+/// `init` request fails. The annotation has no options.
 ///
 /// ```
 /// # use maelstrom::{Durable, testing::TestNode};
@@ -207,11 +211,12 @@ pub mod fallback {}
 /// ```
 pub mod status {}
 
-/// States what always holds for the node's state. The method takes `&self` and returns a `bool`. Tests call it after each handler, and
-/// fail if it is false. A node's compiled binary never calls it.
+/// Declares an invariant: a condition that always holds for the node's state. The method takes `&self` and
+/// returns a `bool`. Tests call it after each handler, and fail if it is false. A node's compiled binary
+/// never calls it.
 ///
-/// With `before: &Self`, the method also gets a clone of the node from before the handler. [`with_values`](crate::with_values) adds
-/// values to its failure. The annotation has no options.
+/// With `before: &Self`, the method also gets a clone of the node from before the handler.
+/// [`with_values`](crate::with_values) adds values to the failure message. The annotation has no options.
 ///
 /// ```should_panic
 /// use maelstrom::{testing::TestNode, with_values};

@@ -37,8 +37,8 @@
 //! | [`deny_unknown_fields`] | refuses fields that no parameter reads |
 //! | [`overrides = part`](overrides) | handles a message in place of a part |
 
-/// `name = "…"` sets the `type` of the message, which is otherwise the method's name. With it, you can rename a method and keep its
-/// message.
+/// `name = "…"` sets the `type` of the message, which is otherwise the method's name. Use it to rename a
+/// method without changing the message on the wire.
 ///
 /// ```
 /// # use maelstrom::testing::{TestNode, json};
@@ -54,7 +54,8 @@
 /// ```
 pub mod name {}
 
-/// `alias = "…"` also handles messages with this `type`, such as the handler's name in another version. The option can be repeated.
+/// `alias = "…"` also handles messages with this `type`, such as the name that the handler has in another
+/// version of the program. The option can be repeated.
 ///
 /// The reply to such a request has the type `<alias>_ok`, unless `reply = "…"` is given.
 ///
@@ -118,8 +119,8 @@ pub mod reply {}
 /// ```
 pub mod typed_error {}
 
-/// Only other nodes may send the message. A client's request gets `not-supported (10)`, and a client's one-way message is only logged.
-/// In both cases, no handler runs.
+/// Restricts the message to peers, so that clients can't send it. A client's request gets
+/// `not-supported (10)`, and a client's one-way message is only logged. In both cases, no handler runs.
 ///
 /// ```
 /// #[derive(Default)]
@@ -144,15 +145,15 @@ pub mod typed_error {}
 /// | `peers_only` in | marks |
 /// | --- | --- |
 /// | `#[rpc(…)]`, `#[message(…)]` | this message and its aliases, also in a protocol |
-/// | `#[maelstrom::node(…)]` | all that this node or part handles, with its own parts and its `#[fallback]` |
+/// | `#[maelstrom::node(…)]` | all messages of this node or part, including those of its own parts and its `#[fallback]` |
 /// | `#[maelstrom::handlers(…)]`, `#[maelstrom::protocol(…)]` | the messages of this module or protocol |
 /// | `#[maelstrom::node(peers_only(a, b))]` | the messages of these parts, modules and protocols. Name each like its method in the typed client, such as `kv` for the protocol `Kv` |
 ///
 #[doc = include_str!("../../../docs/annotations/peers_only.md")]
 pub mod peers_only {}
 
-/// Refuses a message with a field that no parameter reads. The message is `malformed-request (12)`, and its handler does not run.
-/// Without this option, such fields are refused only over HTTP.
+/// Refuses a message with a field that no parameter reads. The message fails with `malformed-request (12)`,
+/// and its handler does not run. Without this option, such fields are refused only over HTTP.
 ///
 /// During an upgrade, send a new field only once all nodes know it.
 ///

@@ -1,8 +1,9 @@
-//! Sets how a handler's parameter is read from the message and written to it. The options are serde's, and you can also write them
-//! in `#[serde(…)]`. A path needs no quotation marks, and may begin with `Self`.
+//! Customises how a handler's parameter is serialized and deserialized. The options are serde's, and you can
+//! also write them in `#[serde(…)]`. A path needs no quotation marks, and may begin with `Self`.
 //!
-//! Two cases differ from serde's derive. An absent `Option` is `None` even with `deserialize_with`. And a flattened `Option` with only
-//! some of its required fields, or with a wrong one, is `malformed-request (12)` and not `None`.
+//! Two cases differ from serde's derive. An absent `Option` is `None` even with `deserialize_with`. And if a
+//! flattened `Option` has only some of its required fields, or an invalid field, the message fails with
+//! `malformed-request (12)` instead of giving `None`.
 //!
 //! ```
 //! # use maelstrom::testing::{TestNode, json};
@@ -22,13 +23,13 @@
 //! | Option | Meaning |
 //! | --- | --- |
 //! | [`rename = "…"`](rename) | the field's name in the message |
-//! | [`alias = "…"`](alias) | another name that is read |
+//! | [`alias = "…"`](alias) | another name that is accepted when deserializing |
 //! | [`default`, `default = path`](default) | the value of an absent field |
 //! | [`skip_serializing_if = path`](skip_serializing_if) | when the field is left out |
 //! | [`flatten`] | the value's own fields are fields of the message |
-//! | [`with = module`](with) | an encoding of your own |
-//! | [`serialize_with = path`](serialize_with) | a function that writes the field |
-//! | [`deserialize_with = path`](deserialize_with) | a function that reads the field |
+//! | [`with = module`](with) | a custom encoding |
+//! | [`serialize_with = path`](serialize_with) | a function that serializes the field |
+//! | [`deserialize_with = path`](deserialize_with) | a function that deserializes the field |
 
 /// `rename = "…"` sets the field's name in the message, which is otherwise the parameter's name.
 ///
@@ -46,7 +47,8 @@
 /// ```
 pub mod rename {}
 
-/// `alias = "…"` also reads the field under this name. A message with two of the field's names is `malformed-request (12)`.
+/// `alias = "…"` also reads the field under this name. A message that contains the field under two of its
+/// names fails with `malformed-request (12)`.
 ///
 /// ```
 /// # use maelstrom::testing::{TestNode, json};
@@ -79,7 +81,7 @@ pub mod alias {}
 /// ```
 pub mod default {}
 
-/// Makes the fields of an owned struct, enum or map fields of the message itself.
+/// Inlines the fields of an owned struct, enum or map into the message, as serde's `flatten` does.
 ///
 /// A map, or an enum with `tag` or `untagged`, reads all fields that no other parameter declares. So a handler can have only one such
 /// parameter.
@@ -101,7 +103,8 @@ pub mod default {}
 /// ```
 pub mod flatten {}
 
-/// `with = module` gives the field an encoding of your own. The module has the functions `serialize` and `deserialize`, as for serde.
+/// `with = module` gives the field a custom encoding. The module has the functions `serialize` and
+/// `deserialize`, as for serde.
 ///
 /// For a parameter that is a reference, `deserialize` returns the owned form.
 ///
@@ -119,8 +122,8 @@ pub mod flatten {}
 /// ```
 pub mod with {}
 
-/// `serialize_with = path` writes the field with this function, as in serde. The receiver usually needs a matching
-/// [`deserialize_with`].
+/// `serialize_with = path` serializes the field with this function, as in serde. The receiver usually needs a
+/// matching [`deserialize_with`].
 ///
 /// ```
 /// # use maelstrom::testing::json;
@@ -139,8 +142,8 @@ pub mod with {}
 /// ```
 pub mod serialize_with {}
 
-/// `deserialize_with = path` reads the field with this function, as in serde. For a parameter that is a reference, the function returns
-/// the owned form.
+/// `deserialize_with = path` deserializes the field with this function, as in serde. For a parameter that is
+/// a reference, the function returns the owned form.
 ///
 /// ```
 /// # use maelstrom::testing::{TestNode, json};

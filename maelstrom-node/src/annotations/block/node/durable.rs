@@ -1,5 +1,7 @@
-//! `durable(a, b)` lists the fields that survive a restart. Each is a [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap)
-//! or a [`DurableTimers`](crate::DurableTimers). The node also needs [`atomic`](super::atomic) or [`not_atomic`](super::not_atomic).
+//! `durable(a, b)` lists the fields that are persisted, and so survive a restart. Each is a
+//! [`Durable`](crate::Durable), a [`DurableMap`](crate::DurableMap) or a
+//! [`DurableTimers`](crate::DurableTimers). The node also needs [`atomic`](super::atomic) or
+//! [`not_atomic`](super::not_atomic).
 //!
 //! ```
 //! # use maelstrom::{Durable, testing::TestNode};
@@ -24,7 +26,7 @@
 //! | --- | --- |
 //! | [`rename = "old"`](rename) | the field's name in the storage |
 //! | [`index(function)`](index) | a secondary index of a `DurableMap` |
-//! | [`on_due = method`](on_due) | the `#[event]` of a `DurableTimers` |
+//! | [`on_due = method`](on_due) | the `#[event]` that handles the due timers of a `DurableTimers` |
 
 /// `rename = "old"` stores the field under this name. With it, you can rename a field in the code and keep its data.
 ///
@@ -43,8 +45,9 @@
 /// ```
 pub mod rename {}
 
-/// `on_due = method` names the `#[event]` that gets the key of each timer of a [`DurableTimers`](crate::DurableTimers) when that timer
-/// is due. The event is not `async`, and may be in a module of handlers.
+/// `on_due = method` names the `#[event]` handler of a [`DurableTimers`](crate::DurableTimers) field. When a
+/// timer is due, the handler is called with that timer's key. The handler can't be `async`, and may be in a
+/// module of handlers.
 ///
 /// ```
 /// # use maelstrom::{Context, DurableTimers, testing::TestNode};
@@ -69,8 +72,9 @@ pub mod rename {}
 /// ```
 pub mod on_due {}
 
-/// `index(function)` gives a [`DurableMap`](crate::DurableMap) a secondary [index](crate::index). The function takes a key and its
-/// value, and returns the terms under which `map.by(function)` finds that entry.
+/// `index(function)` gives a [`DurableMap`](crate::DurableMap) a secondary [index](crate::index). The
+/// function takes a key and its value, and returns the index terms under which `map.by(function)` finds that
+/// entry.
 ///
 /// ```
 /// use maelstrom::{DurableMap, index::Indexed};

@@ -1,5 +1,5 @@
-//! `gossip(a, b)` lists the fields that converge with the same fields of the other nodes. Each is a [`Gossip`](crate::Gossip), and the
-//! runtime sends its changes.
+//! `gossip(a, b)` lists the fields that are replicated by gossip. Each is a [`Gossip`](crate::Gossip) that
+//! holds a CRDT. The runtime sends a field's changes to the other nodes, so that all replicas converge.
 //!
 //! ```
 //! # use maelstrom::Gossip;
@@ -18,18 +18,18 @@
 //!
 //! | Option | Meaning |
 //! | --- | --- |
-//! | [`interval = 150ms`](interval) | the least time between two batches of new changes |
-//! | [`peers = Peers::Hub`](peers) | who talks to whom |
-//! | [`durable`] | the state is stored |
-//! | [`on_change = method`](on_change) | an `#[event]` that gets each change |
+//! | [`interval = 150ms`](interval) | the minimum time between two batches of new changes |
+//! | [`peers = Peers::Hub`](peers) | the topology: which nodes exchange changes |
+//! | [`durable`] | persists the state |
+//! | [`on_change = method`](on_change) | an `#[event]` that is called with each change |
 //! | [`same_role`] | only the nodes of this node's role take part |
 //! | [`timeout = 1s`](timeout) | how long a batch waits for its acknowledgement |
-//! | [`message_bytes = N`](message_bytes) | the most bytes of changes in one message |
-//! | [`buffer_bytes = N`](buffer_bytes) | the memory for recent changes |
+//! | [`message_bytes = N`](message_bytes) | the maximum size of the changes in one message |
+//! | [`buffer_bytes = N`](buffer_bytes) | the capacity of the buffer of recent changes |
 //! | [`rename = "old"`](rename) | the field's name in messages and in the storage |
 
-/// `interval = 50ms` sets the least time between two batches of new changes. The default is `150ms`. After a quiet period, a change is
-/// sent at once.
+/// `interval = 50ms` sets the minimum time between two batches of new changes. The default is `150ms`. After
+/// a quiet period, a change is sent at once.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }
@@ -41,8 +41,9 @@
 /// ```
 pub mod interval {}
 
-/// `peers = …` chooses which nodes send their changes to each other. It takes a [`Peers`](crate::gossip::Peers), such as `Peers::All`,
-/// `Peers::Hub` or `Peers::random(4)`. The default is `Peers::tree(32)`.
+/// `peers = …` sets the topology: which nodes send their changes to each other. It takes a
+/// [`Peers`](crate::gossip::Peers), such as `Peers::All`, `Peers::Hub` or `Peers::random(4)`. The default is
+/// `Peers::tree(32)`.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }
@@ -54,8 +55,8 @@ pub mod interval {}
 /// ```
 pub mod peers {}
 
-/// Stores the gossiped state, so that an acknowledged change survives the crash of all nodes. Without this option, a restarted node
-/// gets the state from its peers.
+/// Persists the gossiped state, so that an acknowledged change survives the crash of all nodes. Without this
+/// option, a restarted node gets the state from its peers.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }
@@ -72,11 +73,12 @@ pub mod peers {}
 /// ```
 pub mod durable {}
 
-/// `on_change = method` names an `#[event]` of this block, which gets each change of the field as a `Vec` of
-/// [deltas](crate::gossip::Merge::Delta). A delta is a single change, such as a new element of a set.
+/// `on_change = method` names an `#[event]` of this block, which is called with the changes of the field, as
+/// a `Vec` of [deltas](crate::gossip::Merge::Delta). A delta is a single change, such as a new element of a
+/// set.
 ///
-/// The event receives the node's own changes, the changes of other nodes and, at the start, the stored state. For sets and maps with
-/// removal, `delta.removed()` lists what a delta has removed.
+/// The event receives the node's own changes, the changes of other nodes and, at startup, the stored state.
+/// For sets and maps with removal, `delta.removed()` lists what a delta has removed.
 ///
 /// ```
 /// # use maelstrom::{Gossip, testing::TestNode};
@@ -118,8 +120,8 @@ pub mod same_role {}
 
 /// `timeout = 2s` sets how long a batch of changes waits for its acknowledgement. The default is `1s`. Keep it above two round trips.
 ///
-/// An unacknowledged batch is resent after 1 to 1.5 times the `timeout`. It is resent at once if two later batches of changes arrive
-/// first.
+/// An unacknowledged batch is resent after 1 to 1.5 times the `timeout`. It is resent at once if two later
+/// batches reach the peer before it.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }
@@ -131,8 +133,8 @@ pub mod same_role {}
 /// ```
 pub mod timeout {}
 
-/// `message_bytes = N` sets the most bytes of changes in one message. The default is 64 KiB. A single change that is larger travels
-/// alone.
+/// `message_bytes = N` sets the maximum size of the changes in one message, in bytes. The default is 64 KiB.
+/// A single change that is larger is sent in a message of its own.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }
@@ -144,7 +146,8 @@ pub mod timeout {}
 /// ```
 pub mod message_bytes {}
 
-/// `buffer_bytes = N` sets the memory for the field's recent changes, which all peers share. The default is 4 MiB.
+/// `buffer_bytes = N` sets the capacity, in bytes, of the buffer that holds the field's recent changes. One
+/// buffer serves all peers. The default is 4 MiB.
 ///
 /// While a receiver waits for a missing batch, it buffers the later batches of that peer, up to `buffer_bytes` or four messages,
 /// whichever is more.
@@ -161,9 +164,10 @@ pub mod buffer_bytes {}
 
 /// `rename = "old"` sets the field's name in messages and in the storage. It takes a string literal.
 ///
-/// Under a new name, a `durable` field makes the node refuse its stored data. Any other field starts empty, and does not gossip with nodes
-/// that have the old name. So when you rename a field, give its old name here, and keep the option. Both a rolling upgrade and its
-/// rollback are then safe.
+/// If you rename a `durable` field without this option, the node refuses its stored data. A renamed field
+/// that is not durable starts empty, and does not gossip with nodes that use the old name. So when you rename
+/// a field, give its old name here, and keep the option. Both a rolling upgrade and its rollback are then
+/// safe.
 ///
 /// ```
 /// # #[derive(Default)] struct Broadcast { seen: maelstrom::Gossip<std::collections::BTreeSet<u64>> }

@@ -1,14 +1,18 @@
 pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
 
-/// Makes each handler of a message, a timer or an event a transaction. If the handler returns an `Err`, panics, or leaves a value that
-/// can't be stored or sent, it is undone, and the node goes on.
+/// Makes each handler of a message, a timer or an event a transaction. If the handler returns an `Err`,
+/// panics, or leaves a value that can't be stored or sent, the transaction is rolled back, and the node keeps
+/// running.
 ///
-/// **Volatile fields are not undone.** So each field has to be listed, as durable, as volatile or as a part. An `async` handler commits
-/// its changes whenever it waits at an `.await`.
+/// **Volatile fields are not rolled back.** Each field of the node therefore has to be listed as durable, as
+/// volatile or as a part. An `async` handler commits its changes whenever it waits at an `.await`.
 ///
-/// A synchronous handler with `&self` and no context is a *read*, whose reply is not stored for retries. So is a successful handler with
-/// `&self` that only calls methods such as `ctx.unix_time()` and `ctx.sender()`, unless its caller has chosen an idempotency key. A handler
-/// that passes its context to another function is no read, so pass the time instead.
+/// The node stores the replies of handlers, so that it can answer a retried request without running the
+/// handler again. It does not store the reply of a *read*, which is a synchronous handler that takes `&self`
+/// and no context. A successful handler with `&self` that only calls methods such as `ctx.unix_time()` and
+/// `ctx.sender()` counts as a read too, unless its caller has chosen an idempotency key. A handler that
+/// passes its context to another function does not count as a read, so pass the value that the function
+/// needs, such as the time, instead.
 ///
 /// ```
 /// use maelstrom::{DurableMap, Error, Result, testing::TestNode};
@@ -36,10 +40,12 @@ pub use crate::annotations::method::rpc::{deny_unknown_fields, peers_only};
 #[doc = include_str!("../../../../docs/annotations/atomic.md")]
 pub mod atomic {}
 
-/// Lets a handler that fails keep its changes. A node with `durable(…)` has either this option or [`atomic`].
+/// Turns off rollback: the changes of a handler that fails are kept. A node with `durable(…)` has either this
+/// option or [`atomic`].
 ///
-/// Take it for a protocol such as Raft, whose node stores a new term although it refuses the request. A node that gossips or runs tokio needs
-/// it too. **A value that can't be stored stops such a node,** and a definite error is true only if the handler has changed nothing before it.
+/// Use this option for a protocol such as Raft, in which a node persists a new term even if it rejects the
+/// request. A node that gossips or uses the option `tokio` needs it too. **A value that can't be stored stops
+/// such a node,** and a handler may return a definite error only if it has not changed anything yet.
 ///
 /// ```
 /// use maelstrom::{Durable, Error, Result, testing::TestNode};
@@ -64,8 +70,9 @@ pub mod not_atomic {}
 
 pub mod durable;
 
-/// `volatile(a, b)` lists the fields that a restart may lose. With this option, the node compiles only if each of its fields is listed
-/// in some option, so you can't forget to make a new field durable.
+/// `volatile(a, b)` lists the fields that are kept only in memory, and are lost in a restart. With this
+/// option, the node compiles only if each of its fields is listed in some option, so you can't forget to make
+/// a new field durable.
 ///
 /// ```
 /// # use maelstrom::{Durable, testing::TestNode};
@@ -88,8 +95,9 @@ pub mod durable;
 /// ```
 pub mod volatile {}
 
-/// `version = N` sets the version of the node's stored data, which is 0 by default. Raise it when you [`convert`] older data. A program
-/// with a lower version then refuses the data. Each part has a version of its own.
+/// `version = N` sets the schema version of the node's stored data, which is 0 by default. Increase it when
+/// you add a migration with [`convert`]. A program with a lower version then refuses the data. Each part has
+/// a version of its own.
 ///
 /// ```
 /// # use maelstrom::Durable;
@@ -101,9 +109,10 @@ pub mod volatile {}
 /// ```
 pub mod version {}
 
-/// `convert(1 = function, 2 = function)` lists the migrations of the stored data, each with the [`version`] that it produces. A start runs
-/// those above the stored version in ascending order, before `#[init]`, so each runs once. None runs on new data. A function gets the
-/// node's [`Storage`](crate::storage::Storage).
+/// `convert(1 = function, 2 = function)` lists the migrations of the stored data, each with the [`version`]
+/// that it produces. At startup, before `#[init]`, the node runs the migrations above the stored version in
+/// ascending order, so each migration runs once. A node without stored data runs none. Each function receives
+/// the node's [`Storage`](crate::storage::Storage).
 ///
 /// ```
 /// use maelstrom::{Durable, DurableMap, Result, storage::Storage};
@@ -143,7 +152,7 @@ pub mod convert {}
 /// that long, the node recognises a repeated request by its key, so that the request does not take effect twice. The default is two
 /// minutes.
 ///
-/// It takes the units of [`#[every]`](crate::annotations::method::every), or a constant `Duration`.
+/// The option takes the units of [`#[every]`](crate::annotations::method::every), or a constant `Duration`.
 ///
 /// ```
 /// # use maelstrom::{Durable, testing::TestNode};
@@ -166,8 +175,8 @@ pub mod idempotency_ttl {}
 
 pub mod gossip;
 
-/// `parts(field: Type)` makes another node a part of this node. The field is a [`Part<Type>`](crate::Part), and gets the part's
-/// messages, timers and events.
+/// `parts(field: Type)` embeds another node in this node as a component, called a *part*. The field is a
+/// [`Part<Type>`](crate::Part), and the runtime routes the part's messages, timers and events to it.
 ///
 /// `parts(field: Type as "prefix.")` puts a prefix before the types of the part's messages.
 ///
@@ -190,8 +199,9 @@ pub mod gossip;
 /// ```
 pub mod parts {}
 
-/// `extends(field: Type)` wraps one node that [already has stored data](crate::Part#extending-a-node). The field is a
-/// [`Part<Type>`](crate::Part), as with `parts`, but its data stays where it is.
+/// `extends(field: Type)` wraps one node that [already has stored data](crate::Part#extending-a-node). The
+/// field is a [`Part<Type>`](crate::Part), as with `parts`, but the wrapped node's data keeps its existing
+/// place in the storage.
 ///
 /// The data of the wrapping node and of its other parts is stored under
 /// [`Storage::part`](crate::storage::Storage::part)`("around-NAME")`, where `NAME` is the field's name.
@@ -267,11 +277,12 @@ pub mod protocols {}
 /// ```
 pub mod handlers {}
 
-/// `rename_all = "camelCase"` spells the names of parameters, and the names in `reply(…)`, by this rule of serde. Message types and the
-/// fields of your own structs do not change.
+/// `rename_all = "camelCase"` applies serde's case convention of that name to the names of parameters, and to
+/// the names in `reply(…)`. Message types and the fields of your own structs do not change.
 ///
-/// Repeat the option on each module of handlers. A module without it does not compile if the rule would change one of its names. To keep such
-/// names, give the module `rename_all = "snake_case"`. **A protocol or a part has its own rule,** which the node's does not change.
+/// Repeat the option on each module of handlers. A module without it does not compile if the rule would
+/// change one of its names. To keep such names, give the module `rename_all = "snake_case"`. **A protocol or
+/// a part does not inherit the node's rule.**
 ///
 /// ```
 /// # use maelstrom::testing::{TestNode, json};
@@ -309,7 +320,8 @@ pub mod names;
 /// and protocols are in enums of their own.
 pub mod derive {}
 
-/// Runs the handlers within a tokio runtime, which a simulation controls. So they can use libraries that need tokio.
+/// Runs the handlers within a tokio runtime, so that they can use libraries that need tokio. In a simulation,
+/// the simulator controls that runtime.
 ///
 /// This needs the crate `maelstrom-tokio`, whose documentation has the setup.
 ///
@@ -323,8 +335,9 @@ pub mod derive {}
 /// ```
 pub mod tokio {}
 
-/// Needed if a node has several blocks of handlers, and some of them have `async` handlers that take `&self`. Write it on each of the
-/// other blocks: `#[maelstrom::node(async, handlers(…))]` or `#[maelstrom::handlers(async)]`.
+/// Declares that another block of this node has `async` handlers that take `&self`. If a node has several
+/// blocks of handlers and only some contain such a handler, write this option on each of the other blocks:
+/// `#[maelstrom::node(async, handlers(…))]` or `#[maelstrom::handlers(async)]`.
 ///
 /// An `async` handler that takes `node: &Handle<Self>` needs no option.
 ///

@@ -1,5 +1,5 @@
-//! `names(…)` renames the [generated types](macro@crate::node#generated-code) whose usual names are taken. Each name can be given
-//! alone.
+//! `names(…)` renames the [generated types](macro@crate::node#generated-code) if their default names are
+//! already in use. Each entry is optional.
 //!
 //! ```
 //! # #[derive(Default)] struct Store;

@@ -17,13 +17,15 @@ use crate::{errors::Errors, model::Every, names};
 
 pub(crate) const ANNOTATIONS: [&str; 7] =
     ["rpc", "message", "every", "event", "init", "shutdown", "fallback"];
-/// It is recognised only in this spelling: attributes of other crates, such as `#[stats]`, were allowed before it.
+/// The name of `#[status]`. Only this exact spelling is recognised: a similar name, such as `#[stats]`, may
+/// be another crate's attribute, which has to keep compiling.
 pub(crate) const STATUS: &str = "status";
-/// Like [`STATUS`], it is recognised only in this spelling.
+/// The name of `#[loaded]`. As with [`STATUS`], only this exact spelling is recognised.
 pub(crate) const LOADED: &str = "loaded";
-/// Like [`STATUS`], and only without options: the crate `contracts` has `#[invariant(condition)]`.
+/// The name of `#[invariant]`. As with [`STATUS`], only this exact spelling is recognised, and only without
+/// options, because the crate `contracts` has `#[invariant(condition)]`.
 pub(crate) const INVARIANT: &str = "invariant";
-/// The annotation of parameters.
+/// The name of `#[field]`, the annotation on parameters.
 pub(crate) const FIELD: &str = "field";
 
 pub(crate) enum Annotation {
@@ -98,7 +100,7 @@ pub(crate) fn name(attr: &Attribute) -> Option<&'static str> {
     })
 }
 
-/// Returns whether an attribute may make lints less strict.
+/// Returns whether an attribute may lower a lint level, as `#[allow]` does.
 pub(crate) fn relaxes_lints(attr: &Attribute) -> bool {
     ["allow", "expect", "warn"].iter().any(|level| attr.path().is_ident(level))
 }
@@ -192,7 +194,7 @@ fn reply_fields(word: &Ident, input: ParseStream<'_>) -> Result<ReplyFields> {
     let content;
     syn::parenthesized!(content in input);
     let names = Punctuated::<Ident, Token![,]>::parse_terminated_with(&content, Ident::parse_any);
-    // Otherwise syn reports the rest as well.
+    // Consume the remaining tokens, or syn would report them as a second error.
     content.parse::<TokenStream>()?;
     match names {
         Ok(names) if !names.is_empty() => {
@@ -271,7 +273,7 @@ pub(crate) fn duration(input: ParseStream<'_>) -> Result<TokenStream> {
 
 pub(crate) struct Options {
     pub(crate) names: &'static [&'static str],
-    /// Their syntax, for error messages.
+    /// The syntax of the options, for error messages.
     pub(crate) syntax: &'static str,
 }
 
@@ -292,7 +294,8 @@ impl Options {
         }
     }
 
-    /// Parses options. `option` parses what follows the name of an option. After an error, the next option is parsed.
+    /// Parses a list of options. The callback `option` parses what follows each option's name. After an
+    /// error, parsing continues with the next option.
     pub(crate) fn parse(
         &self,
         options: TokenStream,

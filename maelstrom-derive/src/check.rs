@@ -1,4 +1,5 @@
-//! Finds conflicts between handlers, and options that don't fit the handlers.
+//! Validation across methods: finds conflicts between handlers, and options that don't match the handlers
+//! they name.
 
 use proc_macro2::Ident;
 use syn::{LitStr, ext::IdentExt};
@@ -9,7 +10,7 @@ use crate::{
     model::{EventHandler, Handler, ListedProtocol, Message, Model, Part, PartKind, Stub},
 };
 
-/// An option of the node that names an event.
+/// An option of the node whose value names an event handler: `on_due` or `on_change`.
 #[derive(Clone, Copy)]
 pub(crate) enum EventOption {
     OnDue,
@@ -172,7 +173,8 @@ pub(crate) fn push_protocol(model: &mut Model, protocol: ListedProtocol, errors:
     }
 }
 
-/// Returns whether `method` is the only one with its annotation. `first` is the previous one.
+/// Returns whether `method` is the only method with an annotation that a node may have only once. `first` is
+/// the earlier method with that annotation, if any.
 pub(crate) fn is_only(annotation: &str, first: Option<&Ident>, method: &Ident, errors: &mut Errors) -> bool {
     if let Some(first) = first {
         errors.add(
@@ -184,8 +186,8 @@ pub(crate) fn is_only(annotation: &str, first: Option<&Ident>, method: &Ident, e
     first.is_none()
 }
 
-/// Reports each option that names no fitting event, and forgets such an `on_change`. If the node has modules, `link_modules` looks for the
-/// events that its own block lacks.
+/// Reports each option that names a missing or unsuitable event, and removes such an `on_change` from the
+/// model. If the node has modules, `link_modules` looks there for the events that the node's own block lacks.
 pub(crate) fn event_options(model: &mut Model, errors: &mut Errors) {
     let mut unfit = Vec::new();
 

@@ -1,9 +1,11 @@
-//! The `#[maelstrom::node]` macro. See the documentation of [`node`] for its use.
+//! The procedural macros of the crate `maelstrom`, chiefly `#[maelstrom::node]`. See the documentation of
+//! [`node`] for its use.
 //!
-//! Each phase is a module: `syntax` splits the impl block into methods, `parse` reads the annotations and builds the `model`, `check`
-//! finds conflicts between handlers, and `expand` generates the code. All errors are collected and reported together. `merge` is all of
-//! `#[derive(Merge)]`. Before `parse`, `conditions` resolves `cfg_attr`. `stray` reports annotations outside of a block.
-//! `#[maelstrom::protocol]` takes the same way as a block.
+//! Each phase is a module: `syntax` splits the impl block into methods, `parse` reads the annotations and
+//! builds the `model`, `check` finds conflicts between handlers, and `expand` generates the code. All errors
+//! are collected and reported together. `merge` implements `#[derive(Merge)]`. Before `parse`, `conditions`
+//! resolves `cfg_attr`. `stray` reports annotations outside of a block. `#[maelstrom::protocol]` goes through
+//! the same phases as an impl block.
 //!
 //! A method's body stays a list of tokens. `parse::context_use` and `parse::self_use` look into it for uses of the context and of `self`,
 //! `parse::reply_callbacks` for the closures of `on_reply`, and `mistakes` for expressions that can't compile.
@@ -41,12 +43,14 @@ use proc_macro::TokenStream;
 
 use self::{model::Block, reader::Reader};
 
-// An editor shows only these comments. In the crate `maelstrom`, rustdoc appends them to the text of each re-export, so those of
-// `node` and `protocol` are also the last section of a longer page. `tests/manual` runs their examples.
+// An editor shows only these comments. In the crate `maelstrom`, rustdoc appends them to the text of each
+// re-export, so the comments of `node` and `protocol` are also the last section of a longer page.
+// `tests/manual` runs their examples.
 
-/// `#[maelstrom::node]` makes a node of the type in an `impl` block. Methods with `#[rpc]` handle requests, methods with `#[message]` handle
-/// one-way messages, and methods with `#[every(300ms)]` run at that interval. The module `maelstrom::annotations` explains these
-/// and all other annotations. The node's own options go into the attribute:
+/// `#[maelstrom::node]` turns the type of an `impl` block into a node. Methods with `#[rpc]` handle requests,
+/// methods with `#[message]` handle one-way messages, and methods with `#[every(300ms)]` run at that
+/// interval. The module `maelstrom::annotations` explains these and all other annotations. The node's own
+/// options go into the attribute:
 ///
 /// ```rust
 /// #[derive(Default)]
@@ -64,25 +68,25 @@ use self::{model::Block, reader::Reader};
 ///
 /// | Option | Meaning |
 /// | --- | --- |
-/// | `atomic` | A handler that fails is undone. |
+/// | `atomic` | Each handler is a transaction, which is rolled back if the handler fails. |
 /// | `not_atomic` | A handler that fails keeps its changes. |
 /// | `durable(field)` | The field survives a restart. The node needs one of the two options above. The field's options are `rename`, `index` and `on_due`. |
-/// | `volatile(field)` | A restart may lose the field. Every field then has to be listed in some option. |
+/// | `volatile(field)` | The field is kept only in memory. Every field then has to be listed in some option. |
 /// | `version = N` | The version of the stored data. |
 /// | `convert(1 = function)` | The function migrates older data to version 1. |
 /// | `idempotency_ttl = 24h` | How long the node keeps the idempotency keys that callers choose. |
-/// | `gossip(field)` | The field converges on all nodes. Its options are `interval`, `peers`, `durable`, `on_change`, `same_role`, `timeout`, `message_bytes`, `buffer_bytes` and `rename`. |
+/// | `gossip(field)` | The field is a CRDT that is replicated by gossip. Its options are `interval`, `peers`, `durable`, `on_change`, `same_role`, `timeout`, `message_bytes`, `buffer_bytes` and `rename`. |
 /// | `handlers(module)` | This module has further handlers. |
 /// | `protocols(Trait)` | The node implements this protocol. |
 /// | `parts(field: Type)` | The field is another node within this node. |
 /// | `extends(field: Type)` | Like `parts`, for a node that already has stored data. |
 /// | `peers_only` | Clients may not send the node's messages. |
 /// | `deny_unknown_fields` | A message with an unknown field is refused. |
-/// | `rename_all = "camelCase"` | The fields of this block's messages are spelt by this rule. |
+/// | `rename_all = "camelCase"` | The case convention for the fields of this block's messages. |
 /// | `derive(Clone)` | Derives traits for the payload enum. |
 /// | `names(payload = A, event = B, client = C, handlers = D)` | Renames generated types. |
 /// | `tokio` | The handlers run within a tokio runtime. |
-/// | `async` | Only another block has `async` handlers that take `&self`. |
+/// | `async` | Another block of the node has `async` handlers that take `&self`, and this block has none. |
 /// | `crate = path` | The path of the crate `maelstrom`. |
 #[proc_macro_attribute]
 pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
@@ -125,12 +129,15 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// `BankEvent::Interest(interest::BankEvent::Pay)`. That is needed only if names clash:
 ///
 /// - A message has the name of a module, a part or a protocol of the node, or of a method that every type has, such as `into`.
-/// - An event has the variant of a part, or of an event in another block. Each module then has an enum of its own.
+/// - An event's variant has the same name as the variant of a part, or of an event in another block. Each
+///   module then has an event enum of its own.
 ///
-/// Logs, reports and the options of a test call an event by its module and its method, as in `interest.pay`.
+/// Logs, reports and the options of a test identify an event by its module and its method, as in
+/// `interest.pay`.
 ///
-/// A module with events has the name `BankEvent` without an import. If that module is not a child of the node's module, the name is a type
-/// alias there, so don't import the enum a second time. If the node has `names(event = …)`, repeat that on the module.
+/// In a module with events, the name `BankEvent` is in scope without an import. If that module is not a child
+/// of the node's module, the name is a type alias there, so don't import the enum a second time. If the node
+/// has `names(event = …)`, repeat that on the module.
 ///
 /// Each module has a payload enum and a client of its own, with only its messages. They are named like the node's, so within the module, the
 /// node's client is `super::BankClient`.
@@ -141,11 +148,11 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// | --- | --- |
 /// | `peers_only` | Clients may not send the messages of this module. |
 /// | `deny_unknown_fields` | A message with an unknown field is refused. |
-/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. It is required if the node has a rule that would change one of these fields. |
+/// | `rename_all = "camelCase"` | The case convention for the fields of this module's messages. It is required if the node has a rule that would change one of these fields. |
 /// | `derive(Clone)` | Derives traits for this module's payload enum. |
 /// | `names(payload = A, event = B, client = C)` | Renames this module's payload enum, its name for the events, and its client. |
 /// | `names(handlers = D)` | Renames the type by which the node finds this block. The node and all its blocks need the same name. |
-/// | `async` | Only another block of the node has `async` handlers that take `&self`. |
+/// | `async` | Another block of the node has `async` handlers that take `&self`, and this block has none. |
 /// | `crate = path` | The path of the crate `maelstrom`. |
 ///
 /// Each option has a page in the module `maelstrom::annotations`.
@@ -183,7 +190,7 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// | --- | --- |
 /// | `peers_only` | Clients may not send the protocol's messages. |
 /// | `deny_unknown_fields` | A message with an unknown field is refused. |
-/// | `rename_all = "camelCase"` | The fields of its messages are spelt by this rule. |
+/// | `rename_all = "camelCase"` | The case convention for the fields of the protocol's messages. |
 /// | `derive(Clone)` | Derives traits for the payload enum, here `ClockPayload`. A `#[derive]` below the attribute does the same. |
 /// | `names(payload = A, client = B)` | Renames generated types. |
 /// | `crate = path` | The path of the crate `maelstrom`. |
@@ -192,7 +199,8 @@ pub fn protocol(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Block::Protocol, arguments, item)
 }
 
-/// Lets a struct be the state of a `Gossip` field. Each of its fields implements `Merge`, and replicas merge the struct field by field.
+/// Derives a CRDT from a struct of CRDTs, so that the struct can be the state of a `Gossip` field. Each of
+/// its fields implements `Merge`, and replicas merge the struct field by field.
 ///
 /// ```rust
 /// use std::collections::BTreeMap;
@@ -219,7 +227,7 @@ pub fn protocol(arguments: TokenStream, item: TokenStream) -> TokenStream {
 /// | `enum ShopDelta` | the delta, with a variant for each field: `Items(…)`, `Sold(…)`. On the wire it is `{"items": …}`. |
 /// | `trait ShopEdit` | a method of `Edit<Shop>` for each field, also for a private one. Import it to edit a `Shop` in another module. |
 ///
-/// The fields travel together: another replica sees all of a handler's changes to the struct at once.
+/// The fields are replicated together: another replica sees all of a handler's changes to the struct at once.
 ///
 /// To return the struct from a handler, also derive serde's `Serialize` and `Deserialize`.
 ///
@@ -240,7 +248,7 @@ pub fn link_modules(input: TokenStream) -> TokenStream {
     expansion.map_or_else(|error| error.to_compile_error().into(), with_errors)
 }
 
-/// Always an error, which names the attribute [`node`](macro@node).
+/// Always fails with an error that directs the user to the attribute [`node`](macro@node).
 #[proc_macro_derive(Node)]
 pub fn derive_node(_: TokenStream) -> TokenStream {
     stray::derive_node().to_compile_error().into()

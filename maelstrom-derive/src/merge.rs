@@ -1,4 +1,4 @@
-//! `#[derive(Merge)]`: a struct merges field by field.
+//! `#[derive(Merge)]`, which makes a struct of CRDTs a CRDT that merges field by field.
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote};
@@ -11,7 +11,7 @@ struct Model {
     krate: Path,
     visibility: Visibility,
     name: Ident,
-    /// The struct's own, and the bounds under which it merges.
+    /// The struct's own generics, plus the bounds that `Merge` needs.
     generics: Generics,
     fields: Vec<Field>,
     delta: Ident,
@@ -19,7 +19,7 @@ struct Model {
 
 struct Field {
     name: Ident,
-    /// Its name in messages and in storage.
+    /// The field's name in messages and in storage.
     wire_name: String,
     ty: Type,
     variant: Ident,
@@ -55,7 +55,8 @@ fn parse(item: TokenStream, errors: &mut Errors) -> Option<Model> {
         fields.push(Field { name, wire_name, ty: field.ty, variant });
     }
 
-    // `for` keeps rustc from reporting a wrong field at each generated item. `field_checks` reports it once.
+    // With a `for` binder on the bounds, rustc does not report an unsuitable field at each generated item.
+    // `field_checks` reports it once.
     let mut generics = item.generics;
     let bounds = &mut generics.make_where_clause().predicates;
     for Field { ty, .. } in &fields {
@@ -161,7 +162,7 @@ fn delta_enum(model: &Model) -> TokenStream {
     }
 }
 
-/// A delta is `{"field": delta}`.
+/// Generates the serialization of the delta enum, whose wire format is `{"field": delta}`.
 fn delta_on_the_wire(model: &Model) -> TokenStream {
     let Model { krate, generics, fields, delta, .. } = model;
     let (parameters, arguments, bounds) = generics.split_for_impl();
@@ -257,7 +258,8 @@ fn merge_impl(model: &Model) -> TokenStream {
     }
 }
 
-/// Passes on to the fields what a map with removal asks of its values.
+/// Generates the methods that a CRDT map with removal calls on its values. Each delegates to the struct's
+/// fields.
 fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
     let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
     let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
@@ -309,7 +311,8 @@ fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
     }
 }
 
-/// Only a trait can add methods to `Edit`, which is of another crate.
+/// Generates the extension trait of `Edit`. Only a trait can add methods to that type, because another crate
+/// defines it.
 fn edit_trait(model: &Model) -> TokenStream {
     let Model { krate, visibility, name, fields, delta, .. } = model;
     let (_, arguments, _) = model.generics.split_for_impl();

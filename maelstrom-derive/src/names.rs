@@ -1,4 +1,4 @@
-//! Conversion and comparison of names.
+//! Case conversion of identifiers, and suggestions for misspelt names.
 
 use proc_macro2::{Ident, Span};
 
@@ -38,7 +38,7 @@ pub(crate) fn method(ty: &str, span: Span) -> Ident {
 /// Returns an identifier, which is raw if the name is a keyword.
 pub(crate) fn ident(name: &str, span: Span) -> Ident {
     match name {
-        // It is a keyword since edition 2024, which syn does not assume.
+        // `gen` is a keyword since edition 2024, but syn does not treat it as one.
         "gen" => Ident::new_raw(name, span),
         _ if syn::parse_str::<Ident>(name).is_ok() => Ident::new(name, span),
         // These keywords cannot be raw.

@@ -1,5 +1,5 @@
-//! The owned form of a type, which a call returns for a borrowed value, and which is suggested where borrowing is an
-//! error.
+//! Computes the owned form of a type, such as `String` for `&str`. A typed call returns this form for a
+//! borrowed value, and error messages suggest it where borrowing is not allowed.
 //!
 //! The owned type is derived from the syntax, because a trait can't provide it. An impl for `&T` would need `Clone` on
 //! every reply, and a type like `View<'_>` has no owned form that a trait could name.

@@ -1,11 +1,12 @@
-//! Who reads the expansion: the compiler, or an editor.
+//! Detects whether the macro is being expanded for the compiler or for an editor (rust-analyzer).
 
 use std::env;
 
 use proc_macro2::{Ident, Span};
 
-/// An editor gets further code, which connects the user's tokens with documentation and with each other. The compiler never sees that
-/// code, so it takes no build time, and can't change what compiles.
+/// The consumer of the expansion. An editor gets additional code, which links the user's tokens to
+/// documentation and to each other. The compiler never sees that code, so it takes no build time, and can't
+/// change what compiles.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Reader {
     Compiler,
@@ -13,9 +14,11 @@ pub(crate) enum Reader {
 }
 
 impl Reader {
-    /// Tells the two apart by the program that has loaded the macro. rust-analyzer does that in `rust-analyzer-proc-macro-srv`.
+    /// Detects the reader from the name of the program that has loaded the macro. rust-analyzer loads macros
+    /// in `rust-analyzer-proc-macro-srv`.
     ///
-    /// `#[cfg(rust_analyzer)]` can't serve: rustc warns of it, and the `allow` would not compile in a crate that forbids that warning.
+    /// `#[cfg(rust_analyzer)]` is not an alternative: rustc warns about the unknown `cfg`, and the `allow`
+    /// would not compile in a crate that forbids that warning.
     pub(crate) fn current() -> Self {
         let program = env::current_exe().unwrap_or_default();
         let name = program.file_name().unwrap_or_default().to_string_lossy();
@@ -23,8 +26,9 @@ impl Reader {
         if name.starts_with("rust-analyzer") { Self::Editor } else { Self::Compiler }
     }
 
-    /// Returns the position for generated words whose errors belong at a word of the user. An editor would take each of them for a meaning
-    /// of that word, so there they keep the macro's position.
+    /// Returns the span for generated tokens whose errors should point at the user's token at `span`. In an
+    /// editor they keep the macro's call-site span instead, because the editor would show each of them as a
+    /// meaning of the user's token.
     pub(crate) fn lent(self, span: Span) -> Span {
         match self {
             Self::Compiler => span,
@@ -32,7 +36,8 @@ impl Reader {
         }
     }
 
-    /// Returns a name that is derived from a word of the user, at the position that [`lent`](Self::lent) gives it.
+    /// Returns an identifier that is derived from one of the user's, with the span that [`lent`](Self::lent)
+    /// gives it.
     pub(crate) fn unlinked(self, mut name: Ident) -> Ident {
         name.set_span(self.lent(name.span()));
         name

@@ -1,8 +1,9 @@
-//! An annotation that no block has removed, so that rustc expands it as a macro, and other misplaced macros.
+//! Error messages for misplaced macros, such as an annotation outside a `#[maelstrom::node]` block, which
+//! rustc expands as a macro of its own.
 
 use proc_macro2::{Span, TokenStream};
 
-/// Returns the item as it is, and the error.
+/// Returns the annotated item unchanged, and the error for its misplaced annotation.
 pub(crate) fn annotation(name: &str, item: TokenStream) -> (TokenStream, Vec<syn::Error>) {
     let other_block = if ["rpc", "message", "every"].contains(&name) {
         ", or give this block a module of its own and `#[maelstrom::handlers]`, and list it: \
@@ -17,7 +18,7 @@ pub(crate) fn annotation(name: &str, item: TokenStream) -> (TokenStream, Vec<syn
     (item, vec![syn::Error::new(Span::call_site(), message)])
 }
 
-/// Returns the error for `#[derive(Node)]`, which people expect of a trait.
+/// Returns the error for `#[derive(Node)]`, which users try because `Node` is a trait.
 pub(crate) fn derive_node() -> syn::Error {
     let message = "`Node` can't be derived: remove this, and put `#[maelstrom::node]` on the `impl` block with the handlers";
     syn::Error::new(Span::call_site(), message)

@@ -154,7 +154,7 @@ fn snapshot_of_what_only_an_editor_gets() {
         .assert_eq(&prettyplease::unparse(&syn::File { items, ..source }));
 }
 
-/// Returns each beginning of a signature that ends before a space, with its parentheses closed.
+/// Returns each prefix of a signature that ends before a space, with its open parentheses closed.
 fn cuts(signature: &str) -> impl Iterator<Item = String> {
     signature.match_indices(' ').map(|(end, _)| {
         let begun = &signature[..end];
@@ -170,7 +170,8 @@ fn an_unfinished_handler_causes_no_error_and_does_not_affect_the_others() {
     let mut checked = 0;
 
     for cut in cuts(signature).flat_map(|cut| [format!("{cut} {{}}"), cut]) {
-        // Such a method may have other errors, and rightly so.
+        // Skip prefixes that are valid items or don't look like a method: the macro may rightly report errors
+        // for them.
         if syn::parse_str::<syn::ImplItem>(&cut).is_ok() || !cut.contains("fn") && !cut.contains('{') {
             continue;
         }
@@ -201,7 +202,8 @@ fn an_unfinished_handler_causes_no_error_and_does_not_affect_the_others() {
     assert!(checked > 400, "{checked}");
 }
 
-/// They are split at their braces, and have the keyword of a method.
+/// These constants could be mistaken for unfinished methods: the parser splits them at their braces, and they
+/// contain `fn`.
 #[test]
 fn constants_stay_as_they_are() {
     for constant in [
@@ -245,7 +247,7 @@ fn an_inner_attribute_expands_like_an_outer_one() {
     }
 }
 
-/// The body is what editors complete most.
+/// Editors request completions most often within a body, which is incomplete at that moment.
 #[test]
 fn an_unfinished_body_is_no_error_of_the_macro() {
     let source = "impl Register { #[rpc] fn write(&mut self, value: u64) { self. } }";

@@ -16,7 +16,7 @@ pub(crate) const ELIDED: &str = "_";
 /// A type of a signature, as it is written in a generated item.
 pub(crate) struct Translated {
     pub(crate) tokens: TokenStream,
-    /// Whether it contains the lifetime.
+    /// Whether the type contains the substituted lifetime.
     pub(crate) borrows: bool,
 }
 

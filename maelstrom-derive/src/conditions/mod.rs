@@ -1,4 +1,5 @@
-//! Annotations within `cfg_attr`, and each `cfg` that generated code can't simply repeat.
+//! Conditional compilation: resolves annotations within `cfg_attr`, and each `cfg` that can't simply be
+//! copied to the generated code.
 //!
 //! A macro cannot evaluate a condition. So a block with one becomes two blocks, with `cfg(condition)` and its opposite, each with
 //! the macro's attribute again. rustc drops one of them before it expands the other.
@@ -59,7 +60,7 @@ fn cfg_of(attr: &Attribute) -> Option<TokenStream> {
 
 pub(crate) fn first_condition(block: &Impl) -> Option<TokenStream> {
     block.methods().find_map(|method| {
-        // Those of other methods are left to rustc.
+        // Leave the `cfg_attr`s of methods without an annotation to rustc.
         if !method.attrs.iter().any(has_annotation) {
             return None;
         }
@@ -77,7 +78,7 @@ pub(crate) fn is_conditional_annotation(attr: &Attribute) -> bool {
     Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(has_annotation))
 }
 
-/// Returns whether what is generated depends on an attribute, apart from its documentation.
+/// Returns whether an attribute affects the generated code, other than its documentation.
 fn is_read(attr: &Attribute) -> bool {
     annotation::exact_name(attr).is_some()
         || annotation::relaxes_lints(attr)
@@ -86,7 +87,7 @@ fn is_read(attr: &Attribute) -> bool {
         || Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(is_read))
 }
 
-/// Returns the block as it is if the condition is met, or if it is not.
+/// Returns the block with the condition resolved to the value `is_met`.
 fn assuming(block: &Impl, condition: &TokenStream, is_met: bool) -> TokenStream {
     let condition = condition.to_string();
     let resolve = |attrs: &mut Vec<Attribute>| {

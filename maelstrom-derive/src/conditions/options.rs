@@ -1,4 +1,4 @@
-//! A `cfg` on an entry in the macro's options, as in `volatile(#[cfg(test)] calls)`.
+//! Resolves a `cfg` on an entry in the macro's options, as in `volatile(#[cfg(test)] calls)`.
 
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use syn::{Attribute, parse::Parser};
@@ -16,7 +16,7 @@ pub(super) fn first_condition(options: &TokenStream) -> Option<TokenStream> {
     })
 }
 
-/// Returns the options as they are if the condition is met, or if it is not.
+/// Returns the options with the condition resolved to the value `is_met`.
 pub(super) fn assuming(options: &TokenStream, condition: &str, is_met: bool) -> TokenStream {
     let mut kept = TokenStream::new();
 

@@ -1,4 +1,5 @@
-//! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call` or `Calls`.
+//! Generates the typed client, which has a method for each message handler. The method of an `#[rpc]` returns
+//! a `Call` or `Calls`.
 //!
 //! A parameter of type `&T` is borrowed when it is sent and owned when it is received, so the client clones nothing.
 //!
@@ -97,7 +98,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates the place of the `PeerHandle` in a method of the client.
+/// Generates the expression by which a method of the client accesses its `PeerHandle`.
 pub(super) fn handle(model: &Model) -> TokenStream {
     let krate = &model.krate;
     if model.block == Block::Handlers || model.has_modules() {
@@ -218,7 +219,8 @@ pub(super) fn with_recipients(model: &Model, names: &Names) -> Generics {
     generics
 }
 
-/// Generates the trait by which the client of a node has the methods of a protocol's. `generics` are those of that client.
+/// Generates the extension trait that gives a node's client the methods of a protocol's client. `generics`
+/// are the client's generics.
 fn methods_trait(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
     let Model { krate, name, .. } = model;
     let Names { client, recipients, format: any, .. } = names;

@@ -1,4 +1,5 @@
-//! The names of the handlers, by which a search tells which of them never ran.
+//! Generates the instrumentation for handler coverage, from which a search reports the handlers that never
+//! ran.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -20,7 +21,7 @@ pub(super) fn declared(model: &Model) -> TokenStream {
     quote!(::core::option::Option::Some(&[#(#methods),*]))
 }
 
-/// Generates the statement before the call of a handler.
+/// Generates the statement that marks a handler as covered, which precedes its call.
 pub(super) fn mark(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
     let (krate, ctx, method) = (&model.krate, &names.ctx, callee.method.unraw().to_string());
     quote!(#krate::__private::handler_runs(#ctx, #method);)

@@ -1,7 +1,9 @@
-//! `Deserialize` for the payload enum of a node with the option `derive(Deserialize)`.
+//! Generates `Deserialize` for the payload enum of a node with the option `derive(Deserialize)`.
 //!
-//! serde's own derive would ignore the tag `type`, and the options of fields. So requests are read as the dispatch reads them. A reply
-//! is read if its type can be. Otherwise reading it is an error that names the field, so that such a node can still read its requests.
+//! serde's own derive would ignore the tag `type`, and the options of fields. So requests are deserialized by
+//! the same code that the dispatch uses. A reply is deserialized if its type allows that. Otherwise
+//! deserializing it fails at run time with an error that names the field, so that such a node can still
+//! deserialize its requests.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -13,13 +15,13 @@ use crate::{
     types,
 };
 
-/// How a returned value can be read back.
+/// How a handler's return value can be deserialized from a reply.
 #[derive(Clone, Copy, PartialEq)]
 enum Reading {
     Owned,
-    /// It may borrow from the text of the message.
+    /// The value may borrow from the text of the message.
     Borrowed,
-    /// It borrows from the node, so no text can give it.
+    /// The value borrows from the node, so it can't be deserialized.
     Impossible,
 }
 
@@ -63,7 +65,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> Option<TokenStream> {
             fn deserialize<#format: #krate::__private::Deserializer<'de>>(
                 #serializer: #format,
             ) -> ::core::result::Result<Self, #format::Error> {
-                // The first import keeps the user's own in use.
+                // The first import prevents a warning that the user's own import is unused.
                 use #path as _;
                 use #krate::__private::payload::Unreadable as _;
 
@@ -79,7 +81,8 @@ pub(super) fn expand(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
-/// Replies don't count. A getter that returns a reference must not keep the enum from reading its requests in a flattened field.
+/// Returns whether a handler's request borrows from the input. Replies don't count: a getter that returns a
+/// reference must not prevent the enum from deserializing its requests within a flattened field.
 fn borrows_input(handler: &Handler) -> bool {
     let is_borrowed = |field: &Field| match field.passing {
         Passing::Str => false,

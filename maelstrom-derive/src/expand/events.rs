@@ -1,4 +1,4 @@
-//! The enum of the events of timers and injectors.
+//! Generates the node's event enum, which has the events of timers and injectors.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
@@ -104,7 +104,8 @@ pub(super) fn field_docs(EventField { ident, docs, .. }: &EventField) -> TokenSt
     docs_or(docs, &format!("The parameter `{ident}`."))
 }
 
-/// Generates the arms of `Debug` for an event. It has its fields only with the flag `-`, for the model checker.
+/// Generates the arms of `Debug` for an event. The event's fields are included only with the format flag `-`,
+/// which the model checker uses.
 fn debug_arms_of(event: &EventHandler, model: &Model, names: &Names) -> TokenStream {
     let (krate, hasher) = (&model.krate, &names.hasher);
     let (cfg, variant) = (&event.callee.cfg, &event.variant);

@@ -1,4 +1,4 @@
-//! How each field of a message is written and read.
+//! Generates the serialization and deserialization of each field of a message.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
@@ -33,7 +33,7 @@ pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: 
     } else if let Passing::OptionalReference { .. } = passing {
         quote!(.field::<#ty>(#wire, #value))
     } else {
-        // There rustc shows a missing trait.
+        // rustc reports a missing trait impl at this type argument.
         let argument = (!passing.is_str()).then(|| quote!(::<#ty>));
         quote!(.field #argument (#wire, #ident))
     };

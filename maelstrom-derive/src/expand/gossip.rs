@@ -1,4 +1,4 @@
-//! What is generated for a field of `gossip(…)`, beyond what any part gets.
+//! Generates the code that a field in `gossip(…)` needs in addition to the code for any part.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
@@ -22,7 +22,7 @@ pub(super) fn preparation(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
-/// Generates a node whose fields are prepared, from the expression that makes it.
+/// Wraps the expression that creates the node, so that the node's gossiped fields get their options.
 pub(super) fn prepared(node: TokenStream, model: &Model, names: &Names) -> TokenStream {
     let ctx = &names.ctx;
     if has_fields(model) { quote!(Self::__prepare_gossip(#node, &#ctx)) } else { node }
@@ -32,14 +32,15 @@ pub(super) fn has_fields(model: &Model) -> bool {
     fields(model).next().is_some()
 }
 
-/// Whether the part of this name is a field that is always durable. Any other expression is known only at run time.
+/// Returns whether the part with this name is a gossiped field that is known at compile time to be durable.
+/// The value of any other expression is known only at run time.
 pub(super) fn is_durable(model: &Model, name: &Ident) -> bool {
     let mut options =
         fields(model).filter(|(part, _)| part.name() == name).flat_map(|(_, gossip)| &gossip.options);
     options.any(|(option, value)| option == "durable" && value.to_string() == "true")
 }
 
-/// Generates the part of a field of `self`.
+/// Generates a reference to the part within a gossiped field of `self`.
 pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
     let (module, field) = (module(part, model), &part.field);
     let field = place(&quote!((*self)), field);
@@ -50,7 +51,8 @@ pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
     })
 }
 
-/// Generates the part of a field of the local state, to which that field has lent its value.
+/// Generates a reference to the part within a gossiped field of the local variable `state`, after the field
+/// has lent its value to that part.
 pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStream {
     let (module, state, span) = (module(part, model), &names.state, model.reader.lent(part.field.span()));
 
@@ -66,7 +68,8 @@ pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStrea
     })
 }
 
-/// Generates a field of a node that is no reference. So all errors about a wrong name are equal, and rustc shows one.
+/// Generates an access to a field of the dereferenced node. All errors about a wrong field name are then
+/// identical, and rustc shows only one.
 fn place(node: &TokenStream, field: &Ident) -> TokenStream {
     quote_spanned!(field.span()=> #node.#field)
 }

@@ -1,4 +1,5 @@
-//! Code that does nothing, but lets rustc report mistakes that the macro cannot see.
+//! Generates compile-time checks: code without run-time effect, which makes rustc report mistakes that the
+//! macro cannot see.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
@@ -63,7 +64,7 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
          write `ctx.peer(…).{request}(…).on_reply(move |node, ctx, reply| …)`. If peers send `{kind}` as a message of its own, add `#[allow(dead_code)]` to the handler"
     );
 
-    // rustc shows no lint at the tokens of a macro.
+    // rustc reports no lints on macro-generated tokens, so use the span of the user's method.
     let span = handler.callee.method.span();
     let name = Ident::new("REPLIES_NEVER_REACH_THIS_HANDLER", span);
     let constant = quote_spanned!(span=> const #name: () = (););
@@ -78,8 +79,9 @@ fn handler_of_reply(handler: &Handler, model: &Model) -> Option<TokenStream> {
     })
 }
 
-/// Generates an error for a syntax error that only the macro has found, as in a syntax that is newer than its parser. Otherwise the method
-/// would be left out in silence. The constant is in a generic function, which rustc evaluates only if it has found no error itself.
+/// Generates an error for a syntax error that only the macro has found, as in a syntax that is newer than its
+/// parser. Otherwise the method would be silently omitted. The constant is in a generic function, which rustc
+/// evaluates only if it has found no error itself.
 pub(super) fn unfinished(block: &Impl) -> Option<TokenStream> {
     let first = block.first_unfinished()?.clone().into_iter().next();
     let span = first.map_or(block.start, |first| first.span());
@@ -108,8 +110,8 @@ pub(super) fn checked_context(ctx: &TokenStream, path: &Path, model: &Model) -> 
     })
 }
 
-/// Generates a method `clone` of the payload enum that never applies. If there is no other, rustc shows its advice, where it would
-/// only say that the method does not exist.
+/// Generates a `clone` method on the payload enum whose bound is never met. If the enum has no real `clone`,
+/// rustc shows the advice attached to that bound, instead of only saying that the method does not exist.
 pub(super) fn clone_advice(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
     let (krate, payload, allow_lints) = (&model.krate, &names.payload, allow_lints(model));
 
@@ -144,7 +146,7 @@ fn only_block(model: &Model) -> TokenStream {
     }
 }
 
-/// Generates the mark of an atomic node, and the check that it lists all its fields.
+/// Generates the marker of an atomic node, and the check that the node lists all its fields.
 fn atomic(model: &Model) -> TokenStream {
     let Model { krate, self_ty, atomic: Some(word), .. } = model else { return TokenStream::new() };
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
@@ -164,7 +166,8 @@ fn atomic(model: &Model) -> TokenStream {
     }
 }
 
-/// Generates a constant that a node uses if it is not shared. If this block shares it, the constant fails at the handler that does.
+/// Generates a constant that the node's main block evaluates if it does not share the node. If this block
+/// does share the node, evaluation fails with an error at the handler that causes the sharing.
 fn unless_shared(model: &Model, names: &Names) -> TokenStream {
     let (handlers, allow_lints) = (&names.handlers, allow_lints(model));
     let message = "the node's own block does not share the node, so `async` handlers can't keep `&self` while they wait: take \
@@ -182,7 +185,7 @@ fn unless_shared(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates a use of that constant of each module, unless the node is shared.
+/// Generates a use of each module's `unless_shared` constant, unless the node is shared.
 fn unshared_modules(model: &Model, names: &Names) -> TokenStream {
     let blocks =
         model.modules().filter(|_| !model.is_shared()).map(|part| parts::block_ty(part, model, names));

@@ -1,4 +1,4 @@
-//! `Config`, `init`, `shutdown` and `status_text` of the `Node` impl.
+//! Generates `Config`, `init`, `shutdown` and `status_text` of the `Node` impl.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
@@ -13,7 +13,7 @@ pub(super) fn init(model: &Model, names: &Names) -> TokenStream {
     let Init { callee, is_valid, config } = init;
     let (krate, ctx) = (&model.krate, &names.ctx);
     let config = config.clone().unwrap_or_else(|| quote!(()));
-    // With this span, rustc shows there that the type is private.
+    // With this span, rustc reports a private configuration type at the user's parameter.
     let declaration = quote_spanned!(config.span()=> type Config = #config;);
     let cfg = &callee.cfg;
     let body = if *is_valid { init_body(callee, model, names) } else { quote!(::core::unimplemented!()) };

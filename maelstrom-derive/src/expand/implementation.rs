@@ -1,4 +1,4 @@
-//! The implementation of a protocol's trait, which calls the user's methods.
+//! Generates the impl of a protocol's trait, which calls the user's methods.
 
 use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
@@ -163,7 +163,8 @@ fn completeness(implementation: &Implementation, has_fallback: bool, model: &Mod
     quote_spanned!(protocol.span()=> #krate::__private::protocol::check_complete::<dyn #protocol>(&[#(#names),*]);)
 }
 
-/// Generates a constant statement that compares with the protocol what the types do not say.
+/// Generates a constant statement that checks a method against the protocol for the properties that types
+/// don't express.
 fn check(Implemented { callee, names, .. }: &Implemented, protocol: &Path, model: &Model) -> TokenStream {
     let Callee { method, cfg, is_async, .. } = callee;
     let (krate, name) = (relocated(&model.krate, method.span()), method.unraw().to_string());

@@ -1,4 +1,4 @@
-//! The functions through which tests reach a node's `#[invariant]` methods.
+//! Generates the functions through which tests call a node's `#[invariant]` methods.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;

@@ -1,4 +1,4 @@
-//! Generates the code. This cannot fail, because the model contains no errors.
+//! Code generation from the model. This phase cannot fail, because the model contains no errors.
 //!
 //! Generated code uses absolute paths, and none of its names can collide with a name of the user.
 
@@ -63,7 +63,7 @@ pub(crate) fn block(
     (tokens, errors.into_vec())
 }
 
-/// `options` are the arguments as they are written.
+/// Expands an impl block. `options` are the attribute's arguments as the user wrote them.
 fn impl_block(
     mut arguments: parse::Arguments,
     options: &TokenStream,
@@ -110,7 +110,7 @@ fn impl_block(
     if let Some((names, model)) = model {
         tokens.extend(guards::only_block_of_module(&names));
 
-        // Whoever reads the expansion looks for the messages and their dispatch first.
+        // The messages and their dispatch come first, because readers of the expansion look for them first.
         tokens.extend(payload::expand(&model, &names));
         tokens.extend(node::expand(&model, &names));
 
@@ -185,7 +185,7 @@ struct Names {
     payload: Ident,
     /// The type of the block's events in generated code. In a module, it is a hidden alias.
     event: Ident,
-    /// The name by which users know that type.
+    /// The public name of the event type.
     public_event: Ident,
     client: Ident,
     /// A type for the path of another block of handlers.
@@ -283,7 +283,8 @@ fn allow_lints(model: &Model) -> TokenStream {
     }
 }
 
-/// Returns an attribute that allows what the user does, since generated items repeat the user's names and types.
+/// Returns an attribute that allows the lints that the user allows, since generated items repeat the user's
+/// names and types.
 fn relaxed_lints(model: &Model) -> Option<TokenStream> {
     let RelaxedLints { of_block, of_handlers } = &model.relaxed_lints;
     let lints: Vec<_> = of_block.iter().chain(of_handlers).collect();
@@ -313,7 +314,7 @@ fn docs_or(docs: &[Attribute], text: &str) -> TokenStream {
 
 /// Marks a copy of the user's text as the macro's output, which rustdoc does not lint. A link in it may be valid only at the original.
 ///
-/// An `allow` can't serve, because it is an error in a crate that forbids the lint.
+/// An `allow` is not an alternative, because it is an error in a crate that forbids the lint.
 fn unlinted(copy: TokenStream) -> TokenStream {
     let mark = |mut token: TokenTree| {
         let span = token.span().resolved_at(Span::call_site());
@@ -342,7 +343,8 @@ fn state_ty(model: &Model) -> TokenStream {
     if model.is_shared() { quote!(::std::rc::Rc<Self>) } else { quote!(Self) }
 }
 
-/// Returns where rustc shows that only one of two blocks shares the node: at this block's handler that does, or else at `span`.
+/// Returns the span for the error that only one of two blocks shares the node: this block's handler that
+/// causes the sharing, or else `span`.
 fn sharing_span(span: Span, model: &Model) -> Span {
     let handler = model.first_sharing.as_ref().filter(|first| *first != "async");
     model.reader.lent(handler.map_or(span, Ident::span))
@@ -380,7 +382,7 @@ fn call(
         Arg::Input(index, span) => input(*index, *span),
     });
 
-    // rustc shows at the return type if it is not the expected `Result`.
+    // If the method does not return the expected `Result`, rustc reports that at its return type.
     let span = callee.error.map_or_else(Span::call_site, |error| Span::call_site().located_at(error));
     let await_ = callee.is_async.then(|| quote_spanned!(span=> .await));
     let method = &callee.method;
@@ -396,12 +398,12 @@ fn fallible(result: &TokenStream, span: Span, callee: &Callee, model: &Model) ->
     let function = if callee.typed_error.is_some() { quote!(typed_fallible) } else { quote!(fallible) };
     let error = quote_spanned!(span=> _);
 
-    // Otherwise a value that an alias hides would be dropped in silence.
+    // Require `()`, or a value that is hidden behind a type alias would be silently dropped.
     let value = if callee.returns_nothing { quote!(()) } else { quote!(_) };
     quote!(#krate::__private::#function::<#value, #error>(#result))
 }
 
-/// Like [`call`], for a function that returns the error.
+/// Like [`call`], but the generated code propagates the method's error to the enclosing function.
 fn tried(
     callee: &Callee,
     model: &Model,
@@ -417,7 +419,7 @@ fn tried(
 /// Returns tokens as if the user had written them at this position.
 fn relocated(tokens: impl ToTokens, span: Span) -> TokenStream {
     let locate = |mut token: TokenTree| {
-        // That one depends on where it stands.
+        // `$crate` resolves according to its span, so it has to keep it.
         if token.to_string() != "$crate" {
             token.set_span(span);
         }

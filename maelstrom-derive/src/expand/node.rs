@@ -1,4 +1,4 @@
-//! The `Node` impl, which passes messages and events to the handlers.
+//! Generates the `Node` impl, which dispatches messages and events to the handlers.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -246,7 +246,8 @@ fn event_arm(handler: &EventHandler, model: &Model, names: &Names) -> TokenStrea
     }
 }
 
-/// Generates the method that names the handler of an event, since the runtime can't tell a method from its variant.
+/// Generates the method that returns the name of an event's handler, since the runtime can't derive a
+/// method's name from its variant.
 fn event_name(model: &Model, names: &Names) -> TokenStream {
     let (krate, event) = (&model.krate, &names.event);
     let (_, ty_generics, _) = model.generics.split_for_impl();
@@ -290,7 +291,8 @@ fn format_event(model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates the arm for the variants that are no events of this block or of its parts. `never` is the value in the marker variant.
+/// Generates the arm for the variants that are not events of this block or of its parts. `never` is the value
+/// in the marker variant.
 fn last_arm(
     model: &Model,
     names: &Names,

@@ -1,4 +1,5 @@
-//! The function through which a derived load learns the types of parameters and replies.
+//! Generates the function through which the load generator of a derived test discovers the types of
+//! parameters and replies.
 
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
@@ -25,7 +26,7 @@ pub(super) fn reader(model: &Model, names: &Names) -> Option<TokenStream> {
             arms.push(quote!(#cfg ([], #kind, #index) => #read,));
         }
 
-        // A type that is only ever written may demand any lifetime of its input.
+        // A type that is only ever serialized may require any lifetime of its input.
         let returned = handler.reply.iter().flat_map(Message::types);
         for (index, ty) in (handler.message.fields.len()..).zip(returned) {
             let (index, ty) = (Literal::usize_unsuffixed(index), &ty.client_ty);
@@ -64,7 +65,8 @@ fn read(field: &Field, model: &Model, module: &TokenStream, names: &Names) -> To
         return quote!(#module::Plain::<#ty>::read_parameter(#incoming));
     };
 
-    // It is known to take any deserializer, and the map's own type would not show its keys.
+    // `pairs::deserialize` is known to accept any deserializer, so call it directly. The map's own
+    // `Deserialize` would not reveal the type of its keys.
     if function.to_string().replace(' ', "").ends_with("maelstrom::pairs::deserialize") {
         return quote!(#function(#incoming).map(|_: #ty| ()));
     }
@@ -84,7 +86,8 @@ fn read(field: &Field, model: &Model, module: &TokenStream, names: &Names) -> To
     }
 }
 
-/// Returns the same function of each part that clients can call, with the part's index in `MESSAGES`.
+/// Returns the `__read_parameter` function of each part that clients can call, with the part's index in
+/// `MESSAGES`.
 fn readers_of_parts(model: &Model, names: &Names) -> impl Iterator<Item = (usize, TokenStream)> {
     let written = model.parts.iter().enumerate().filter(|(_, part)| part.gossip.is_none());
     let of_parts = written.map(|(index, part)| (index, parts::item(part, model, names, "__read_parameter")));

@@ -1,4 +1,4 @@
-//! What is generated for the parts of a node, and for its other blocks of handlers.
+//! Generates the code for the parts of a node, and for its other blocks of handlers.
 
 use proc_macro2::{Ident, Literal, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -10,8 +10,8 @@ use super::{
 };
 use crate::model::{Model, Part, PartKind};
 
-/// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
-/// reports a wrong name or type.
+/// Generates an accessor for each part, which returns the part's field, or the state for another block of
+/// handlers. rustc then reports a wrong name or type only once, in the accessor.
 pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     let Model { krate, self_ty, .. } = model;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
@@ -55,7 +55,7 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
-/// Returns the parts that the user has written, unlike those within fields that gossip.
+/// Returns the parts that the user has declared, excluding the implicit parts within gossiped fields.
 fn written(model: &Model) -> impl Iterator<Item = &Part> {
     model.parts.iter().filter(|part| part.gossip.is_none())
 }
@@ -81,8 +81,8 @@ pub(super) fn block_ty(part: &Part, model: &Model, names: &Names) -> TokenStream
     quote!(#module::#name)
 }
 
-/// Returns tokens as if they stood where the part's type is. If all that depends on its `Node` impl does, rustc reports
-/// only once that there is none.
+/// Returns the tokens with the span of the part's type. If all code that depends on the part's `Node` impl
+/// has this span, rustc reports a missing impl only once.
 pub(super) fn at_type(part: &Part, model: &Model, tokens: impl ToTokens) -> TokenStream {
     relocated(tokens, type_span(part, model))
 }
@@ -146,7 +146,8 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
             }
         }
     });
-    // Those of a node with parameters are known only where it is used.
+    // The messages of a generic node are known only when it is instantiated, so its checks go into an inline
+    // `const`.
     let checks = (!model.generics.params.is_empty()).then(|| {
         let checks = checks(model, &quote!(Self));
         quote!(const { #checks };)

@@ -1,4 +1,4 @@
-//! The payload enum, with a variant for each message type that the node receives or sends.
+//! Generates the payload enum, which has a variant for each message type that the node receives or sends.
 //!
 //! A protocol's enum always has `Deserialize`. A node's enum has it [only on request](super::deserialize), since existing programs may have
 //! written that impl themselves.
@@ -17,7 +17,8 @@ use crate::{
 struct Variant<'m> {
     message: &'m Message,
     shape: String,
-    /// Its handlers. The variant exists if one of them does.
+    /// The handlers that use this variant. The variant is compiled if the `cfg` of at least one of them
+    /// holds.
     users: Vec<&'m Callee>,
     docs: TokenStream,
 }
@@ -154,7 +155,7 @@ fn needs_marker(model: &Model) -> bool {
     model.generics.type_params().next().is_some() || !always.flat_map(Handler::messages).any(uses_lifetime)
 }
 
-/// Generates the arm for that variant, in a match on `&self`.
+/// Generates the arm for the marker variant, in a match on `&self`.
 pub(super) fn marker_arm(model: &Model) -> Option<TokenStream> {
     needs_marker(model).then(|| quote!(Self::__Parameters(never, _) => match *never {},))
 }

@@ -1,7 +1,8 @@
-//! The trait of a protocol, and what its payload enum has beyond a node's.
+//! Generates the trait of a protocol, and the items that only a protocol's payload enum has.
 //!
-//! No one signature fits all handlers, which differ in their receivers and in `async`. So the trait has none of the
-//! user's methods. Each is a `Signature`, with which `implementation` has rustc compare the node's method.
+//! No one signature fits all handlers, which differ in their receivers and in `async`. So the trait has none
+//! of the user's methods. Instead, each method becomes a `Signature`, and the code from `implementation`
+//! makes rustc compare the node's method with it.
 //!
 //! The macro can't compare the signatures itself, because it can't read a trait in another crate. Exporting the trait's
 //! annotations as a macro would break the paths in them.
@@ -20,7 +21,7 @@ use crate::{
     types,
 };
 
-/// `block` has the methods of the trait, without their annotations.
+/// Generates the protocol's trait. `block` has the methods of the trait, without their annotations.
 pub(super) fn expand(item: &ItemTrait, block: &Impl, model: &Model, names: &Names) -> TokenStream {
     [
         declaration(item, block, model, names),
@@ -32,7 +33,8 @@ pub(super) fn expand(item: &ItemTrait, block: &Impl, model: &Model, names: &Name
     .collect()
 }
 
-/// Generates the number that stands for a method, because a string cannot be a generic argument. It is its name's FNV-1a.
+/// Generates the numeric id of a method, which is the FNV-1a hash of its name. A string cannot be a generic
+/// argument.
 pub(super) fn method_id(method: &Ident) -> TokenStream {
     let mix = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
     let id = Literal::u64_unsuffixed(method.unraw().to_string().bytes().fold(0xcbf2_9ce4_8422_2325, mix));

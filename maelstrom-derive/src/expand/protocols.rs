@@ -1,4 +1,4 @@
-//! What is generated in a node for its `protocols(…)`.
+//! Generates the code that a node needs for its option `protocols(…)`.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};

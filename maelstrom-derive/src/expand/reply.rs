@@ -1,4 +1,4 @@
-//! The way from a handler's return value to its reply.
+//! Generates the code that turns a handler's return value into its reply.
 //!
 //! A handler's own error type is sent only if the handler has `typed_error`. Sending every serializable error would
 //! leak its contents to the caller.
@@ -61,7 +61,7 @@ fn success(returned: &TokenStream, handler: &Handler, model: &Model) -> TokenStr
     quote!(#result?)
 }
 
-/// Generates a statement that does not compile if a supposed value is a `Result`.
+/// Generates a statement that does not compile if a type that was assumed to be a plain value is a `Result`.
 fn check(outcome: &Outcome, model: &Model) -> Option<TokenStream> {
     let Outcome::Checked(ty) = outcome else { return None };
     let krate = &model.krate;

@@ -1,4 +1,4 @@
-//! Advice for calls of methods that don't exist.
+//! Generates better compile errors for calls of methods that don't exist.
 //!
 //! The calling body gets a local trait with such a method, whose bound no type meets. The trait is implemented for the receiver that method
 //! resolution tries last, so any real method wins. If there is none, rustc shows the bound's text, and does not suggest a handler that merely

@@ -1,4 +1,4 @@
-//! The chain of method calls, fields, `.await` and `?` that follows a variable.
+//! Parses the chain of method calls, field accesses, `.await` and `?` that follows a variable.
 
 use proc_macro2::{Delimiter, Group, Ident, TokenTree};
 

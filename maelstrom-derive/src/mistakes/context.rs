@@ -1,4 +1,4 @@
-//! The mistakes in a chain of calls on the context.
+//! Detects common mistakes in a chain of calls on the context, such as `ctx.peer(…).method(…)`.
 
 use proc_macro2::{Delimiter, Group, Ident, TokenTree};
 use quote::quote;
@@ -94,7 +94,7 @@ impl Site<'_> {
         Some(Error::new_spanned(&argument[0], message))
     }
 
-    /// Returns the error for the variant of a method that is no event.
+    /// Returns the error for an event variant that is named after a method without `#[event]`.
     fn missing_event(&self, variant: &Ident) -> Option<Error> {
         let has_variant = |method: &&Ident| names::variant(&method.to_string(), method.span()) == *variant;
         let method = self.methods.iter().find(has_variant)?;
@@ -170,7 +170,8 @@ impl Site<'_> {
     }
 }
 
-/// Puts a statement that may drop a call into a tuple. rustc still warns of that call, but no longer advises `let _ =`, which sends nothing.
+/// Wraps a statement that may drop a call in a tuple. rustc still warns about the unused call, but does not
+/// suggest `let _ =`, which would send nothing.
 pub(super) fn dropped_call(used: Use<'_>, model: &Model) -> Option<Replacement> {
     let (links, rest) = chain::parse(used.after);
     let [Link::Call(client), Link::Call(call), options @ ..] = &links[..] else { return None };
@@ -227,7 +228,8 @@ fn callback(links: &[Link]) -> Option<Error> {
     is_wrong.then(|| Error::new(call.method.span(), message))
 }
 
-/// Checks the body of `for peer in ctx.others()`, whose variable borrows from the context. rustc would blame the context.
+/// Checks the body of `for peer in ctx.others()`, whose variable borrows from the context. rustc's own error
+/// would point at the context instead.
 fn borrowed_peer(used: Use<'_>, body: &TokenTree) -> Option<Error> {
     let [.., keyword, TokenTree::Ident(peer), _] = used.before else { return None };
     if !is_word(keyword, "for")
@@ -256,7 +258,8 @@ fn borrowed_peer(used: Use<'_>, body: &TokenTree) -> Option<Error> {
     Some(Error::new(first_use(body, peer, is_captured)?.span(), message))
 }
 
-/// Returns the first use of a variable that meets a condition. The name of a field in a struct expression is no use.
+/// Returns the first use of a variable that meets a condition. A field name in a struct expression does not
+/// count as a use.
 fn first_use(body: &TokenTree, name: &Ident, condition: impl Fn(Use<'_>) -> bool) -> Option<Ident> {
     let mut first = None;
 

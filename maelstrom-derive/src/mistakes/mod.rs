@@ -53,8 +53,8 @@ pub(crate) enum Receiver {
     Handle,
 }
 
-/// Puts an error in place of each mistake in the block's bodies. `events` is the name of the node's event enum, and `advise` generates the
-/// items for a body's calls of unknown methods.
+/// Replaces each mistake in the block's method bodies by a compile error. `events` is the name of the node's
+/// event enum, and `advise` generates the items for a body's calls of unknown methods.
 pub(crate) fn explain(
     block: &mut Impl,
     model: &Model,
@@ -176,7 +176,8 @@ fn on_handle(used: Use<'_>, methods: &[Ident]) -> Option<UnknownMethod> {
     UnknownMethod::new(Receiver::Handle, call, methods).filter(|call| call.is_in_block)
 }
 
-/// Returns a call of a handler on the context itself, or a call on a client that is no message of this block.
+/// Returns a call of a handler on the context itself, or a call on a typed client of a method that is not a
+/// message of this block.
 fn on_context(used: Use<'_>, model: &Model, methods: &[Ident]) -> Option<UnknownMethod> {
     let (links, _) = chain::parse(used.after);
 

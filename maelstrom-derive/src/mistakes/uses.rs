@@ -1,7 +1,7 @@
 //! Finds the uses of a variable in the tokens of a method's body.
 //!
-//! The body is not parsed, so scopes are approximated. The search leaves out whatever follows a token that could bind the name again. It
-//! may miss a use, but does not take another variable for this one.
+//! The body is not parsed, so scopes are approximated. The search leaves out whatever follows a token that
+//! could bind the name again. It may miss a use, but never mistakes another variable for this one.
 
 use proc_macro2::{Delimiter, Group, Ident, TokenStream, TokenTree};
 use quote::quote;
@@ -19,10 +19,10 @@ pub(super) struct Use<'t> {
     pub(super) enclosing: &'t [(&'t [TokenTree], &'t Group)],
 }
 
-/// What takes the place of a use.
+/// The tokens that replace a use of the variable.
 pub(super) struct Replacement {
     pub(super) expression: TokenStream,
-    /// The number of tokens after the variable that it replaces too.
+    /// The number of tokens after the variable that are replaced too.
     pub(super) further_tokens: usize,
 }
 

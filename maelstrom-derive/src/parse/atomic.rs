@@ -1,11 +1,14 @@
-//! The choice between `atomic` and `not_atomic`, and what an atomic node can't have, because a failed handler could not be undone.
+//! Checks the options `atomic` and `not_atomic`, and rejects features that an atomic node can't have because
+//! they can't be rolled back.
 
 use proc_macro2::Ident;
 
 use super::{Arguments, receiver::USE_WITH};
 use crate::{errors::Errors, model::Volatile, syntax::Impl};
 
-/// Neither is a safe default: one keeps half of a refused request, and the other undoes a vote that a protocol relies on.
+/// Requires a node with durable fields to choose `atomic` or `not_atomic`. Neither is a safe default:
+/// `not_atomic` keeps the partial changes of a rejected request, and `atomic` rolls back a vote that a
+/// protocol relies on.
 pub(super) fn check_choice(
     atomic: Option<&Ident>,
     not_atomic: Option<&Ident>,
@@ -26,7 +29,8 @@ pub(super) fn check_choice(
     }
 }
 
-/// `first_sharing` is the handler or the option because of which handlers share the node.
+/// Reports the features that can't be combined with `atomic`. `first_sharing` is the handler or the option
+/// that makes the handlers share the node.
 pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors: &mut Errors) {
     if arguments.atomic.is_none() {
         return;
@@ -55,7 +59,8 @@ pub(super) fn check(arguments: &Arguments, first_sharing: Option<&Ident>, errors
     }
 }
 
-/// An atomic node lists all its fields. The size of one with type parameters is unknown, so rustc has to find the missing ones.
+/// Returns an empty `volatile(…)` for a generic atomic node. An atomic node has to list all its fields, but
+/// the size of a generic node is unknown, so rustc has to find the unlisted fields.
 pub(super) fn implied_volatile(arguments: &Arguments, block: &Impl) -> Option<Volatile> {
     let word = arguments.atomic.clone().filter(|_| !block.header.generics.params.is_empty())?;
     Some(Volatile { word, fields: Vec::new() })

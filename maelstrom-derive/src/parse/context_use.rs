@@ -1,7 +1,9 @@
-//! Whether a method can have an effect through its context.
+//! A conservative analysis of whether a method can have a side effect through its context.
 //!
-//! An atomic node stores no reply for a handler that can't. One run without an effect does not show that, since a late copy of the same
-//! request may take another branch. So the macro looks at the tokens of the body, and takes each use that it does not know for an effect.
+//! An atomic node stores no reply for a handler that can't have side effects. One run without an effect does
+//! not prove that, since a delayed duplicate of the same request may take another branch. So the macro
+//! inspects the tokens of the body, and treats each use of the context that it does not recognise as an
+//! effect.
 
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 use syn::{FnArg, Pat, ext::IdentExt};
@@ -15,7 +17,8 @@ const CONTEXT_READS: [&str; 9] =
 const STORAGE_READS: [&str; 2] = ["get", "contains"];
 
 impl MethodParser<'_> {
-    /// Returns whether it takes the context, and only reads from it. `args` has an item for each parameter.
+    /// Returns whether the method takes the context, and only reads from it. `args` has an item for each
+    /// parameter.
     pub(super) fn only_reads_context(&self, args: &[Arg]) -> bool {
         let mut inputs = args.iter().zip(&self.method.sig.inputs);
         let Some((_, FnArg::Typed(context))) = inputs.find(|(arg, _)| matches!(arg, Arg::Context(..))) else {
@@ -32,7 +35,8 @@ impl MethodParser<'_> {
     }
 }
 
-/// `is_log` says that the tokens are the arguments of `log!`, whose first is the context.
+/// Returns whether the tokens only read from the context. `is_log` says that the tokens are the arguments of
+/// `log!`, whose first argument is the context.
 fn only_reads(context: &Ident, tokens: TokenStream, is_log: bool) -> bool {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
 

@@ -1,4 +1,4 @@
-//! The fields of a message, made from the parameters of its handler.
+//! Builds the fields of a message from the parameters of its handler.
 
 use std::collections::BTreeSet;
 
@@ -50,7 +50,7 @@ impl MethodParser<'_> {
             Some(passing) => passing,
             None => self.passing(ty, errors)?,
         };
-        // It is serialized from a temporary, which does not live as long as the message.
+        // An optional reference is serialized from a temporary, which does not live as long as the message.
         let value_lifetime =
             if matches!(passing, Passing::OptionalReference { .. }) { ELIDED } else { MESSAGE };
 
@@ -115,7 +115,8 @@ impl MethodParser<'_> {
         Some((Passing::OptionalReference { owned: optional(owned) }, payload))
     }
 
-    /// Returns how a parameter of this type gets its value, and the type of that in the payload enum.
+    /// Returns how a parameter of this type is passed to the handler, and the field's type in the payload
+    /// enum.
     fn passing(&self, ty: &Type, errors: &mut Errors) -> Option<(Passing, Translated)> {
         if types::refuse_impl_trait(ty, errors) {
             return None;
@@ -162,7 +163,7 @@ impl MethodParser<'_> {
                     (Passing::Reference { owned }, borrowed(payload))
                 }
             },
-            // rustc reports it.
+            // rustc reports an unsized parameter itself.
             ty if is_unsized(ty) => return None,
             ty if types::first_argument(ty, "Cow").is_some_and(|inner| types::is_named(inner, "str")) => {
                 return Some((Passing::CowStr, translated(ty)));

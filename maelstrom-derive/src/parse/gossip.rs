@@ -1,4 +1,4 @@
-//! The fields of `#[node(gossip(…))]`, and their options.
+//! Parses the fields in `#[node(gossip(…))]`, and their options.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote_spanned};
@@ -51,7 +51,7 @@ pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part>
 
     let prefix = format!("{}.", gossip.rename.as_ref().unwrap_or(&field).unraw());
     let variant = names::variant(&field.unraw().to_string(), field.span());
-    // It gets the path of the crate once all arguments are known.
+    // A placeholder. The real type needs the path of the crate, and is set once all arguments are parsed.
     let ty = syn::parse_quote!(());
     Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: Some(gossip), is_extended: false })
 }
@@ -92,7 +92,8 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
     Ok(())
 }
 
-/// Parses a string with a name that a field can have. Any other could reach into the storage of another part.
+/// Parses the string in `rename = "…"`, which has to be a valid field name. Any other string could address
+/// the storage of another part.
 fn former_name(input: ParseStream<'_>) -> Result<Ident> {
     const HELP: &str = "expected the former name of the field, in quotation marks: `rename = \"old\"`";
 

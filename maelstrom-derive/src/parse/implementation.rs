@@ -1,4 +1,4 @@
-//! A block `impl Protocol for Node`.
+//! Parses a block `impl Protocol for Node`.
 
 use syn::parse_quote;
 
@@ -73,7 +73,8 @@ pub(crate) fn implementation(
     Some((Implementation { protocol, methods, has_unfinished }, model))
 }
 
-/// Makes the methods those of the node itself. They are as public as in a trait, and as free of lints about their signatures.
+/// Turns the methods into inherent methods of the node. Like trait methods, they are public, and exempt from
+/// lints about their signatures.
 pub(crate) fn make_inherent(block: &mut Impl) {
     block.header.trait_ = None;
     block.header.attrs.push(parse_quote! {

@@ -1,4 +1,4 @@
-//! A method with `#[invariant]`.
+//! Parses a method with `#[invariant]`.
 
 use syn::{FnArg, ReturnType, Safety, Type, spanned::Spanned};
 
@@ -38,7 +38,7 @@ impl MethodParser<'_> {
         Invariant { method: sig.ident.clone(), cfg: self.cfg(), before }
     }
 
-    /// Reports all other parameters.
+    /// Returns the type of the parameter `before`, if there is one, and reports all other parameters.
     fn type_of_before(&self, errors: &mut Errors) -> Option<&Type> {
         let mut before = None;
 

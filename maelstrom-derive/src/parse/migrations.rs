@@ -1,4 +1,4 @@
-//! The option `convert(1 = function, …)`, which names the migration to each version.
+//! Parses the option `convert(1 = function, …)`, which names the migration to each version.
 
 use proc_macro2::Ident;
 use quote::ToTokens;

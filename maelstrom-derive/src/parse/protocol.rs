@@ -1,4 +1,5 @@
-//! The trait of a protocol. What is left of it after the rules of protocols is read as a node's block.
+//! Parses the trait of a protocol. The methods that pass the rules for protocols are then parsed like those
+//! of a node's block.
 
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::quote;
@@ -16,7 +17,8 @@ use crate::{
     types,
 };
 
-/// Returns the trait without its items, its valid methods as those of a node, and their model. `None` if the item is no trait.
+/// Returns the trait without its items, its valid methods as a node's impl block, and their model. Returns
+/// `None` if the item is not a trait.
 pub(crate) fn protocol(
     item: &TokenStream,
     mut arguments: Arguments,

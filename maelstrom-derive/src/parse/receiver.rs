@@ -1,4 +1,4 @@
-//! How handlers get the node: as `self`, or through a `Handle`.
+//! Checks how handlers access the node: through `self`, or through a `Handle`.
 
 use proc_macro2::Ident;
 use syn::{FnArg, Receiver, ReceiverKind, Signature, Token, Type};
@@ -14,11 +14,11 @@ use crate::{
 /// For these annotations, `async` is reported as an error.
 const NEVER_ASYNC: [&str; 4] = ["fallback", STATUS, LOADED, INVARIANT];
 
-/// What an `async` handler does in place of using `self`.
+/// The advice in error messages for an `async` handler that uses `self`.
 pub(super) const USE_WITH: &str = "call `node.with(|node| …)`";
 
-/// Returns the first handler that needs the node for itself. The block's handlers then can't share it, so each that tries to is the
-/// mistake.
+/// Returns the first handler that needs exclusive access to the node. If there is one, the block's handlers
+/// can't share the node, and the error is reported at each handler that tries to share it.
 pub(super) fn first_changing(block: &Impl) -> Option<&Ident> {
     let changes_node = |method: &&Method| {
         let is_handler = !matches!(block.annotation_of(method), None | Some("init" | STATUS | INVARIANT));
@@ -96,7 +96,7 @@ fn reference(receiver: &Receiver, is_node: impl Fn(&Type) -> bool) -> Option<Opt
 }
 
 impl MethodParser<'_> {
-    /// Reports a way to the node that this kind of handler cannot have.
+    /// Reports a receiver that this kind of handler cannot have.
     pub(super) fn check_receiver(&self, annotation: &str, errors: &mut Errors) {
         let sig = &self.method.sig;
         let is_status = annotation == STATUS;
@@ -147,8 +147,9 @@ impl MethodParser<'_> {
         })
     }
 
-    /// Returns the type of the first parameter, if an `async` handler has `&Self` or `&mut Self` there. That can't be a field, which it
-    /// would have to own.
+    /// Returns the type of the first parameter, if the handler is `async` and that type is `&Self` or
+    /// `&mut Self`. Such a parameter can't be a message field, because an `async` handler has to own its
+    /// fields.
     fn borrowed_node(&self) -> Option<&Type> {
         let Some(FnArg::Typed(first)) = self.method.sig.inputs.first() else { return None };
         let Type::Reference(reference) = types::peel(&first.ty) else { return None };

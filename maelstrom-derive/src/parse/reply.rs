@@ -1,4 +1,4 @@
-//! The return value of a method, which becomes the reply.
+//! Builds the fields of a reply from the return type of its handler.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::quote_spanned;

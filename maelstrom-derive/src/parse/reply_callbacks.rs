@@ -1,4 +1,4 @@
-//! The closures of `on_reply` in a method's body, whose first parameter gets the type `&mut Self`.
+//! Adds the type `&mut Self` to the first parameter of each `on_reply` closure in a method's body.
 //!
 //! The type of a call does not name the calling node, so rustc could not infer it. Only a closure with three parameters is changed, and only
 //! if its first has no type. That leaves a user's own method `on_reply` alone, unless it takes just such a closure.
@@ -36,11 +36,12 @@ fn annotate(method: &mut Method, krate: &impl ToTokens) {
     let Some(body) = within(&method.body, owns_self) else { return };
     method.body = body;
 
-    // The import only words the error for a callback on a `#[message]`.
+    // The import only improves the error message for a callback on a `#[message]`.
     prepend(&mut method.body, &quote!(use #krate::__private::OneWayMessage as _;));
 }
 
-/// Returns `None` if there is nothing to change, because a new group would not have the positions of both its brackets.
+/// Annotates the callbacks within a token tree. Returns `None` if there is nothing to change, because a
+/// rebuilt group would lose the separate spans of its two brackets.
 fn within(token: &TokenTree, owns_self: bool) -> Option<TokenTree> {
     let TokenTree::Group(group) = token else { return None };
     let mut tokens: Vec<TokenTree> = group.stream().into_iter().collect();

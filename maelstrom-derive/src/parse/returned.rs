@@ -1,4 +1,5 @@
-//! Whether a method returns a `Result`. An alias may hide that, so where the spelling does not tell, rustc is asked.
+//! Determines whether a method returns a `Result`. A type alias may hide that, so if the syntax is not
+//! conclusive, the generated code lets rustc decide.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
@@ -24,12 +25,12 @@ pub(super) enum Expected {
     },
 }
 
-/// A return type, taken apart.
+/// A return type, split into its value and the enclosing `Result`.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Returned<'m> {
     /// The type of the value; `None` for `()`.
     pub(super) value: Option<&'m Type>,
-    /// The `Result` around it.
+    /// The enclosing `Result`, if there is one.
     pub(super) result: Option<&'m Type>,
 }
 
@@ -76,7 +77,8 @@ impl<'m> MethodParser<'m> {
         }
     }
 
-    /// Takes a type for a `Result` if it is spelt so, or if nothing else could stand there. rustc checks that.
+    /// Splits a return type. The type is treated as a `Result` if it is spelt so, or if no other type would
+    /// be valid there. rustc checks that assumption.
     pub(super) fn take_apart(&self, ty: &'m Type, expected: Expected) -> Returned<'m> {
         let unless_unit = |ty: &'m Type| (!types::is_unit(ty)).then_some(ty);
         let result = |value| Returned { value, result: Some(ty) };

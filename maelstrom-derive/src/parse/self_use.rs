@@ -1,4 +1,5 @@
-//! Uses of `self` in a handler that takes a `Handle`. rustc would advise adding a receiver, which such a handler can't have.
+//! Reports uses of `self` in a handler that takes a `Handle`. rustc would suggest adding a receiver, which
+//! such a handler can't have.
 //!
 //! The error takes the place of the `self`. So rustc adds none of its own, and code that a `cfg` disables stays valid.
 
@@ -28,7 +29,8 @@ pub(super) fn reject_with(body: &mut TokenTree, message: &str) {
     }
 }
 
-/// Returns `None` if there is nothing to replace, because a new group would not have the positions of both its brackets.
+/// Replaces the uses of `self` within a token tree. Returns `None` if there is nothing to replace, because a
+/// rebuilt group would lose the separate spans of its two brackets.
 fn with_errors(token: &TokenTree, message: &str) -> Option<TokenTree> {
     let TokenTree::Group(group) = token else { return None };
     let tokens: Vec<TokenTree> = group.stream().into_iter().collect();

@@ -1,4 +1,4 @@
-//! The parameters of annotated methods.
+//! Parses and checks the parameters of annotated methods.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::quote;
@@ -13,7 +13,7 @@ use crate::{
     types,
 };
 
-/// The macro knows types only by their names.
+/// Advice for a user whose own type is named `Context`. The macro recognises types only by their names.
 const OWN_CONTEXT: &str = ". If this is a type of your own, for a field of the message, give it another name: `type Other = Context;`";
 
 /// A parameter other than `self`, the handle and the context.
@@ -43,7 +43,7 @@ impl Parameter<'_> {
 }
 
 impl<'m> MethodParser<'m> {
-    /// Reports what generated code cannot call.
+    /// Reports a signature that generated code cannot call.
     pub(super) fn check_signature(&self, annotation: &str, errors: &mut Errors) {
         let sig = &self.method.sig;
         if let Safety::Unsafe(token) = &sig.safety {

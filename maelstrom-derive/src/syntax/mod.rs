@@ -1,4 +1,4 @@
-//! The syntax of an impl block. The bodies of methods are not parsed.
+//! A shallow parser for an impl block, which leaves the bodies of methods as unparsed tokens.
 //!
 //! This makes the macro fast, and passes incomplete code on to rustc, so that completion works in editors.
 
@@ -16,7 +16,7 @@ use crate::{annotation, reader::Reader};
 
 #[derive(Clone)]
 pub(crate) struct Impl {
-    /// The first token after its attributes.
+    /// The span of the first token after the block's attributes.
     pub(crate) start: Span,
     /// The block without its items.
     pub(crate) header: ItemImpl,
@@ -28,7 +28,7 @@ pub(crate) enum Item {
     Method(Box<Method>),
     /// The attributes, and the remaining tokens.
     Other(Vec<Attribute>, TokenStream),
-    /// The beginning of an item, which does not have a name yet. It is left out.
+    /// The beginning of an item that has no name yet. It is omitted from the expansion.
     Begun(TokenStream),
 }
 
@@ -39,7 +39,8 @@ pub(crate) struct Method {
     pub(crate) sig: Signature,
     /// The block, or a semicolon, which rustc reports.
     pub(crate) body: TokenTree,
-    /// The tokens after the attributes, if their signature has a syntax error. The other fields then have a completed method.
+    /// The original tokens after the attributes, if the signature has a syntax error. The other fields then
+    /// describe the method as error recovery has completed it.
     pub(crate) unfinished: Option<TokenStream>,
 }
 
@@ -100,7 +101,7 @@ impl Impl {
 }
 
 impl Method {
-    /// Returns its attributes, and those of its parameters.
+    /// Returns the attributes of the method and of its parameters.
     pub(crate) fn all_attrs(&self) -> impl Iterator<Item = &Attribute> {
         let of_parameters = self.sig.inputs.iter().flat_map(|argument| match argument {
             FnArg::Receiver(receiver) => &receiver.attrs,
@@ -110,7 +111,7 @@ impl Method {
     }
 }
 
-/// Returns an impl or a trait with empty braces, and its own braces.
+/// Splits an impl or a trait into the item with empty braces, and its original braced body.
 pub(crate) fn split_body(item: TokenStream) -> (TokenStream, TokenStream) {
     let mut tokens: Vec<TokenTree> = item.into_iter().collect();
     let body = tokens.pop().into_iter().collect();
@@ -161,7 +162,7 @@ fn item(input: ParseStream<'_>, reader: Reader) -> Result<Item> {
     }
 }
 
-/// Returns whether the tokens of an item have the keyword of a method.
+/// Returns whether the tokens of an item contain the keyword `fn`.
 fn has_fn(item: &TokenStream) -> bool {
     let mut before_punctuation =
         item.clone().into_iter().take_while(|token| !matches!(token, TokenTree::Punct(_)));

@@ -1,4 +1,5 @@
-//! Completes a method whose signature has a syntax error, as while it is being typed.
+//! Error recovery: completes a method whose signature has a syntax error, as it has while the user is typing
+//! it.
 //!
 //! Both rustc and rust-analyzer parse a block before they expand its macro, so they have already reported that error. The completed method
 //! lets the rest of the block compile, and causes no further error.
@@ -15,7 +16,7 @@ use syn::{
 use super::Method;
 use crate::reader::Reader;
 
-/// Returns `None` if the tokens end before the method's name.
+/// Completes an unfinished method. Returns `None` if the tokens end before the method's name.
 pub(super) fn complete(mut attrs: Vec<Attribute>, written: &TokenStream, reader: Reader) -> Option<Method> {
     let parse = |input: ParseStream<'_>| {
         let vis: Visibility = input.parse()?;
@@ -37,8 +38,9 @@ pub(super) fn complete(mut attrs: Vec<Attribute>, written: &TokenStream, reader:
     Some(Method { attrs, vis, sig, body, unfinished: Some(written.clone()) })
 }
 
-/// Returns a signature in which the placeholders of rust-analyzer stay. It completes `path::` with one for the macro, and removes each token
-/// of that position from the expansion, which then has a syntax error of its own.
+/// Returns the signature with rust-analyzer's placeholders replaced by ordinary identifiers. rust-analyzer
+/// completes an unfinished `path::` with a placeholder before it calls the macro, and then removes each token
+/// with that span from the expansion, which would leave a syntax error.
 pub(super) fn with_placeholders(sig: Signature, reader: Reader) -> Signature {
     fn keep(tokens: TokenStream) -> TokenStream {
         let kept = tokens.into_iter().map(|token| match token {
@@ -61,7 +63,7 @@ pub(super) fn with_placeholders(sig: Signature, reader: Reader) -> Signature {
     }
 }
 
-/// Reads up to the body, and returns a valid signature with all that was complete.
+/// Parses up to the body, and returns a valid signature that keeps every part that was complete.
 fn signature(input: ParseStream<'_>, reader: Reader) -> Result<TokenStream> {
     let qualifiers = skip_until(input, |input| input.peek(Token![fn]))?;
     let keyword: Token![fn] = input.parse()?;

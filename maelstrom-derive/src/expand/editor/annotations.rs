@@ -118,12 +118,13 @@ fn import(module: &TokenStream, options: &[Entry]) -> TokenStream {
     disabled(&quote!(use #module::{#(#words,)*};))
 }
 
-/// An editor resolves the names in a disabled item, but reports no error there. The macro has better errors for unknown options.
+/// Wraps an item in a false `cfg`. An editor resolves the names in a disabled item, but reports no error
+/// there. The macro has better errors for unknown options.
 fn disabled(item: &TokenStream) -> TokenStream {
     quote!(#[cfg(any())] #item)
 }
 
-/// What stands between two commas: `word`, `word = …` or `word(list)`.
+/// One entry of a comma-separated list of options: `word`, `word = …` or `word(list)`.
 struct Entry {
     word: Ident,
     list: Option<TokenStream>,

@@ -1,4 +1,5 @@
-//! Code that only [an editor](crate::reader::Reader) gets.
+//! Generates the code that only [an editor](crate::reader::Reader) gets, for hover texts, completion and
+//! navigation.
 //!
 //! For a token of the user, rust-analyzer looks at all tokens of the expansion that have its position. It shows their documentation, and follows
 //! their references. So each piece of code here repeats a token of the user where that token means something.

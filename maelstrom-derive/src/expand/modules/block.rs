@@ -1,4 +1,4 @@
-//! What a block with `#[maelstrom::handlers]` generates for its node's event enum.
+//! Generates what a block with `#[maelstrom::handlers]` contributes to its node's event enum.
 
 use proc_macro2::{Ident, Literal, TokenStream};
 use quote::{format_ident, quote};
@@ -37,7 +37,7 @@ fn callback(model: &Model, names: &Names) -> TokenStream {
     let lint =
         if is_allowed { quote!(allow(unused_macros)) } else { quote!(warn(unused_macros, reason = #reason)) };
 
-    // rustc shows no lint at the tokens of a macro.
+    // rustc reports no lints on macro-generated tokens, so use the span of the user's type.
     let name =
         Ident::new("add_this_module_to_the_handlers_of_its_node", model.reader.lent(model.name.span()));
 

@@ -1,4 +1,5 @@
-//! What a node generates once it has the summaries of its modules: the event enum, and the dispatch of the modules' events.
+//! Generates a node's event enum and the dispatch of its modules' events, once the summaries of all modules
+//! are known.
 
 use proc_macro2::{Group, Ident, Literal, Span, TokenStream};
 use quote::{format_ident, quote};
@@ -276,7 +277,8 @@ impl Linked<'_> {
         Ok((part, events, index))
     }
 
-    /// Generates what tells the modules that their events are variants of the node's enum, and lets them import it.
+    /// Generates the items that tell the modules that their events are variants of the node's enum, and that
+    /// let them import the enum.
     fn merging(&self) -> Option<TokenStream> {
         if !self.is_merged || self.modules.is_empty() {
             return None;
@@ -285,7 +287,8 @@ impl Linked<'_> {
         let blocks = self.modules.iter().map(|(part, _)| parts::block_ty(part, self.model, self.names));
         let (function, qualified_forms) = (unlinted_name(event), self.qualified_forms());
 
-        // A module imports `alias::#event` by name. Here that name is no type, so it leaves the type to the glob import.
+        // A module imports `alias::#event` by name. Here that name is not a type, so the type still comes
+        // from the glob import.
         Some(quote! {
             #(impl #blocks { pub(crate) const EVENTS_ARE_MERGED: ::core::primitive::bool = true; })*
 

@@ -1,4 +1,5 @@
-//! [`Summary`], which a module of handlers passes to its node's macro as tokens.
+//! [`Summary`], the description of a module of handlers, which the module passes to its node's macro as
+//! tokens.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote};

@@ -1,4 +1,5 @@
-//! What this project's own drivers need of an engine: the workbench, replication, the host, tokio and interception.
+//! The internal engine API for this project's own drivers: the workbench, replication, the host, tokio and
+//! interception.
 //!
 //! **This module is outside the promise of stability.** Any release may change or remove what is in it. Our crates can rely on it,
 //! because they depend on each other's exact versions. A driver of your own needs only [`engine`](crate::engine), which is stable. If you

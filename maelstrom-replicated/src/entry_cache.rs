@@ -1,4 +1,5 @@
-//! The latest entries of the log, so that they are not parsed again for each follower and for applying them.
+//! A cache of the latest log entries, so that they are not parsed again for each follower and for applying
+//! them.
 //!
 //! Every append passes through the cache, and the stored log alone decides which indices exist. So shortening the log at either end
 //! needs no notice.

@@ -1,4 +1,5 @@
-//! What members store. Most types are those of `maelstrom-admin`, because a backup reads them too. `wire.rs` has what members send.
+//! The storage format of a member. Most types are those of `maelstrom-admin`, because a backup reads them
+//! too. `wire.rs` has the message formats.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The sizes that bound a member.
+//! The size limits of a member.
 
 use std::{any::Any, num::NonZeroUsize};
 

@@ -1,4 +1,4 @@
-//! A member's stored identity, and its way to other members.
+//! A member's stored identity, and the RPC layer through which it calls other members.
 //!
 //! A member's id belongs to its disk: an empty disk gets a new one. Raft's messages and forwarded requests name the cluster,
 //! and the ids of both the sender and the receiver. So a machine whose disk was emptied never votes in place of the member that

@@ -1,4 +1,4 @@
-//! When the other members have last answered, and what follows from that for a majority.
+//! Tracks when the other members last answered, and whether a majority has.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! Why a cluster behaves like one node with a disk. This file has no code.
+//! The safety argument: why a cluster behaves like one node with a disk. This file has no code.
 //!
 //! The argument builds on Raft (Ongaro, *Consensus: Bridging Theory and Practice*, 2014), whose sections are cited: all members apply the
 //! same entries in the same order, and a committed entry is never lost. Raft assumes that a member never forgets a vote or an entry. Rules

@@ -1,4 +1,5 @@
-//! The *slowdown* is the factor by which a member stretches all its timeouts. It follows the delays that members measure.
+//! Adaptive timeouts. The *slowdown* is the factor by which a member multiplies all its timeouts, and it
+//! follows the delays that members measure.
 //!
 //! A leader announces its slowdown, so that followers wait long enough for it. Any other member reports only what it has measured
 //! itself, which lets a new leader learn of the slow handler that deposed the former one. If followers passed on what they are

@@ -1,4 +1,5 @@
-//! The rule for who should lead. This file does no input or output, and `member/handover.rs` acts on it.
+//! The policy for choosing the preferred leader. This file does no input or output, and `member/handover.rs`
+//! acts on it.
 //!
 //! Raft elects any member with a long enough log. That leader hands over to a voter that is better in the first of these points in
 //! which the two differ:

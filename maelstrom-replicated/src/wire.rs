@@ -1,4 +1,4 @@
-//! What members send each other.
+//! The wire format of the messages between members.
 //!
 //! ```text
 //! {"type":"$replicated.vote","version":1,"route":{"cluster":9,"from":4,"to":7},"content":{…},"msg_id":3}

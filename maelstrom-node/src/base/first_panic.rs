@@ -1,4 +1,5 @@
-//! The first panic of a thread since somebody has last asked, for panics that tokio catches.
+//! Records a thread's first panic since the last query, so that panics which tokio catches can still be
+//! reported.
 //!
 //! Each panic hook of our crates has to [`note`] its panic, since that of the workbench calls no other hook in reruns.
 

@@ -1,4 +1,5 @@
-//! The signals that this program ignores. Asking the system directly would need `unsafe`.
+//! Finds out which signals this process ignores, without the `unsafe` code that asking the system directly
+//! would need.
 
 use std::process::{Command, Stdio};
 

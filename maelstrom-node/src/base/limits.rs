@@ -1,4 +1,5 @@
-//! The limits on what input can make large in a node. `docs/limits.md` lists those at which input is refused.
+//! Size limits that bound the memory which input can consume in a node. `docs/limits.md` lists those at which
+//! input is refused.
 //!
 //! Nothing that the runtime keeps of its input may grow without a limit. `tests/memory_cap.rs` checks this rule in a process
 //! with 400 MB of address space.

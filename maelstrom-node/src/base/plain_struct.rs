@@ -1,4 +1,5 @@
-//! Serde's traits for the runtime's own small records. With serde's derive, each node would have to compile another macro crate.
+//! A macro that implements serde's traits for the runtime's own small structs. Using serde's derive would
+//! make every node compile another proc-macro crate.
 
 /// Implements `Serialize` and `Deserialize` for a struct, as a JSON object with these fields. Other keys are ignored.
 macro_rules! serde_for_struct {

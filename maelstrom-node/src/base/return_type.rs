@@ -1,4 +1,5 @@
-//! Questions about a handler's return type, which rustc answers for the macro: that sees only its spelling.
+//! Compile-time probes of a handler's return type. The macro sees only how the type is spelt, so it lets
+//! rustc inspect the type.
 
 use std::marker::PhantomData;
 

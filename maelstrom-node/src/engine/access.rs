@@ -1,4 +1,4 @@
-//! What a driver reads and sets between two steps. None of it runs a handler.
+//! The engine's getters and setters, which a driver calls between two steps. None of them runs a handler.
 
 use std::{any::Any, fmt, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Events without a delay, which belong to the step that has set them.
+//! Runs zero-delay events within the step that scheduled them.
 //!
 //! A driver may store and send the output, take more input, or crash between any two steps. So only the engine can make sure that
 //! the writes of a callback are stored with the reply of its handler, and that all drivers agree on what one step is.

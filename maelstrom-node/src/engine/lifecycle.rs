@@ -1,4 +1,5 @@
-//! How a node starts and ends: `init` names it and makes its state, and `#[shutdown]` runs at the end of input.
+//! The lifecycle of a node: `init` names it and creates its state, and `#[shutdown]` runs at the end of
+//! input.
 //!
 //! When the input ends, pending calls fail at once, because no reply can arrive. Handlers still get a grace period,
 //! because work that needs no reply can finish.

@@ -1,4 +1,5 @@
-//! State that converges: every node changes its own replica, and gossip brings each change to the others.
+//! CRDTs replicated by gossip: every node changes its own replica, and anti-entropy brings each change to the
+//! others, so that all replicas converge.
 //!
 //! Start with [`Gossip`], the field that holds such state. Its content is any type that implements
 //! [`Merge`](trait@Merge).

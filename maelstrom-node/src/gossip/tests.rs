@@ -1,4 +1,4 @@
-//! The queues of waiters. These tests are outside of the folders that the workbench copies.
+//! Tests of the queues of waiters. They are outside of the folders that the workbench copies.
 
 use std::{cell::Cell, rc::Rc};
 

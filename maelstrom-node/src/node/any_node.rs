@@ -1,4 +1,4 @@
-//! Nodes and events without their types.
+//! Type-erased nodes and events.
 //!
 //! The engine and its drivers know a node only as an [`AnyNode`], so they are compiled once. What is generic here is compiled
 //! again for each type of node: it only restores the type, and calls the node.

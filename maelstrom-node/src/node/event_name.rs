@@ -1,4 +1,4 @@
-//! [`EventName`], by which warnings, notices and hosts know the handler of an event.
+//! [`EventName`], the name of an event's handler in warnings, notices and reports to hosts.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! What a node is, and what its handlers can do. The code that `#[maelstrom::node]` generates is written against this layer.
+//! The programming model: the `Node` trait, and the API that handlers use. The code that `#[maelstrom::node]`
+//! generates is written against this layer.
 //!
 //! This layer may use `base`, `storage`, `delivery`, `shared_state` and `task`. It does not run a node: `engine` does.
 //!

@@ -1,4 +1,5 @@
-//! The bounds that word rustc's error for a call of a method that does not exist. No type meets them. They are exported from `__private`.
+//! Trait bounds that customise rustc's error for a call of a method that does not exist. No type satisfies
+//! them. They are exported from `__private`.
 
 #![allow(missing_docs, reason = "each has its text in its attribute")]
 

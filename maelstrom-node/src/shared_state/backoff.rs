@@ -1,4 +1,4 @@
-//! Pauses between the attempts of a request.
+//! Exponential backoff with jitter between the attempts of a request.
 
 use std::{rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Who is a client, and the refusal of its messages that are only for peers.
+//! Distinguishes clients from peers, and rejects a client's message if its type is only for peers.
 //!
 //! No handler gets such a message from a client. `part/peers_only.rs` says which types of messages are only for peers.
 

@@ -1,4 +1,4 @@
-//! Keeps the writes of a start from the disk for as long as that start may be refused.
+//! Buffers a node's writes during startup, for as long as the start may still be refused.
 //!
 //! A start is *held* if it migrates stored data, or could abandon some, as when it adds a field or a part. Its writes are stored together when it has succeeded.
 //! An `async` `#[init]` may send messages before that, and no message may leave before the writes that precede it:

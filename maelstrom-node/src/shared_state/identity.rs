@@ -1,4 +1,4 @@
-//! What `init` tells a node.
+//! The contents of the `init` message: the node's name, its cluster, and the settings of its host.
 
 use std::time::Duration;
 

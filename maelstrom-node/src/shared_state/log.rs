@@ -1,4 +1,4 @@
-//! What a node tells its driver besides messages: log lines, failures, and which handler has run.
+//! A node's diagnostics for its driver: log lines, failures, and which handler has run.
 
 use std::{
     any::Any,

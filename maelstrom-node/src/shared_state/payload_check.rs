@@ -1,4 +1,5 @@
-//! Keeps the payloads of an atomic or replicated node from passing for messages of the protocol.
+//! Prevents message injection: rejects a payload of an atomic or replicated node that could be mistaken for
+//! one of the runtime's own messages.
 //!
 //! A payload may be a client's JSON. It is read here as its receiver will read it, while its handler can still be undone. Other nodes
 //! are not checked, since they may speak the protocol by hand.

@@ -1,4 +1,4 @@
-//! How messages and replies get into the output, and how they leave it.
+//! Writes messages and replies into the engine's output, and hands that output to the driver.
 //!
 //! Replies get a `msg_id` too. Maelstrom does not require one, but it makes logs easier to follow.
 

@@ -1,4 +1,5 @@
-//! Tells a machine's host which request or timer runs, so that the host knows the culprit if the process ends.
+//! Tells `maelstrom-host` which request or timer is running, so that the host can identify the cause if the
+//! process crashes.
 //!
 //! An activity lasts until the next begins or its step ends, so it covers callbacks and the saving of fields. A task belongs to the
 //! activity that has started it. Without a [`Supervisor`], there are no activities.

@@ -1,4 +1,4 @@
-//! The tasks that handlers leave to the engine's executor, and the limits of their work.
+//! The queue of tasks that handlers pass to the engine's executor, and the limits on polling them.
 
 use std::{
     cell::{Cell, RefCell},

@@ -1,4 +1,5 @@
-//! What a node knows of the jumps of time in a simulation. No other driver makes any.
+//! Tracks the time jumps of a simulation, and rate-limits the timers that are overdue after one. No other
+//! driver makes time jump.
 //!
 //! A timer that renews itself from its last deadline makes up for each period that it has missed. After a jump of years that would take
 //! millions of events at one instant, which is a livelock to a simulation. So such timers *catch up* at a limited rate.

@@ -1,4 +1,5 @@
-//! What tokio's panics mean in a node. Their own advice is for somebody who builds the runtime.
+//! Explains tokio's panics in terms of a node. Tokio's own messages address the person who builds the
+//! runtime.
 //!
 //! No other module reads the texts of tokio's panics, which may change with any release of tokio.
 

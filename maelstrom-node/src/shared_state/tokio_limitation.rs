@@ -1,4 +1,5 @@
-//! What a simulation can't do as tokio would. Its driver prints that with the verdict.
+//! The ways in which simulated tokio differs from real tokio. The driver prints those that a node has met
+//! with the verdict.
 
 use std::{fmt, time::Duration};
 

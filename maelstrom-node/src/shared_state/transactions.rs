@@ -1,4 +1,4 @@
-//! What the runtime knows of an [atomic](crate::node::atomic) node's transactions, of which at most one is open.
+//! The transaction state of an [atomic](crate::node::atomic) node. At most one transaction is open at a time.
 //!
 //! A driver that commits the records of a step together limits their size, and a transaction that would exceed the limit fails. Many
 //! small ones must not add up to that, so a step that is *full* leaves its further timers, tasks and waiters to the next step.

@@ -1,4 +1,5 @@
-//! The error with which a host answers a request that it has delivered to nobody. Such a request is no effect of its handler.
+//! The error that a host returns for a request which it has delivered to no node. Such a request does not
+//! count as an effect of the handler that sent it.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Checkpoints: lines that tell a later process what was synced without an error.
+//! Compaction checkpoints: log lines that tell a later process which data was synced without an error.
 //!
 //! A checkpoint is written only after such a sync, so whoever reads one can rely on all that is before it. It is a batch that removes a
 //! key which never exists, so every release reads it, and it changes no data.

@@ -1,4 +1,4 @@
-//! [`Chunks`], which makes the batches of a snapshot on demand.
+//! [`Chunks`], which splits a snapshot into batches on demand.
 
 use std::sync::Arc;
 

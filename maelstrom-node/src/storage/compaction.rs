@@ -1,4 +1,5 @@
-//! A copy of the [write-ahead log](super::WriteAheadLog) without its outdated records, which is written in steps beside the node's work.
+//! Incremental compaction: writes a copy of the [write-ahead log](super::WriteAheadLog) without its outdated
+//! records, in steps between the node's other work.
 //!
 //! It gets the data as of its beginning, and then the batches that were stored since. Each of those is durable in the old file first, so
 //! nothing relies on the copy before it has the log's name.

@@ -1,4 +1,4 @@
-//! The write-ahead log without a node, for the services of `maelstrom-workbench run`.
+//! A key-value store of strings on top of the write-ahead log, for the services of `maelstrom-workbench run`.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! When a compaction that has failed is tried again, and which failures are logged.
+//! Backoff for failed compactions: decides when one is retried, and which failures are logged.
 
 use std::time::{Duration, Instant};
 

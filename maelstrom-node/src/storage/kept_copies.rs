@@ -1,4 +1,4 @@
-//! The copies of a node's data from before its conversions, which stay until an operator removes them.
+//! Backup copies of a node's data from before its migrations, which stay until an operator removes them.
 //!
 //! Each is a data directory of its own within the node's. It gets its name only when it is complete and synced.
 //!

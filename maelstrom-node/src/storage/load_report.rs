@@ -1,4 +1,5 @@
-//! What a start finds out about the records of its durable fields. Only the check of an import asks for it.
+//! A report on the records that a node loads into its durable fields at startup. Only the check of an import
+//! asks for it.
 
 use std::{collections::BTreeMap, sync::Arc};
 

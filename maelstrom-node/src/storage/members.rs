@@ -1,4 +1,5 @@
-//! The members of the objects in a JSON text, at any depth. Nothing is decoded, so numbers of any size and any nesting are fine.
+//! Visits the fields of the objects in a JSON text, at any depth. Nothing is decoded, so numbers of any size
+//! and any nesting are fine.
 
 use std::borrow::Cow;
 

@@ -1,4 +1,4 @@
-//! The whole storage of one node, kept in parts of the storage of another.
+//! Nested storage: the whole storage of an inner node, kept in parts of the storage of its wrapper.
 
 use std::{
     collections::HashSet,

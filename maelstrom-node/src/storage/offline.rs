@@ -1,4 +1,4 @@
-//! Reads the directory of a node from another process, and changes nothing in it.
+//! Read-only access to a node's data directory from another process.
 
 use std::{
     io::{self, Seek, SeekFrom},

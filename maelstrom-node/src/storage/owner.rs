@@ -1,4 +1,4 @@
-//! The node that stored data belongs to.
+//! Checks that a storage file belongs to the node that opens it.
 
 use crate::base::{
     error::{Error, Result},

@@ -1,4 +1,4 @@
-//! What it takes to undo a record in a [`Snapshot`].
+//! The undo information for a record that is applied to a [`Snapshot`].
 
 use super::{Json, Record, Snapshot};
 

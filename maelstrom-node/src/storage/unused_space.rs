@@ -1,4 +1,5 @@
-//! Space at the end of a [log](super::WriteAheadLog)'s file, which is written and synced before any line needs it.
+//! Preallocation: unused space at the end of a [log](super::WriteAheadLog)'s file, which is written and
+//! synced before any line needs it.
 //!
 //! A sync of an appended line also has to store the file's new length, which on most file systems commits their journal. A sync of a line
 //! within the file stores only that line.

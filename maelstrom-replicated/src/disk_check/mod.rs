@@ -1,4 +1,5 @@
-//! Keeps a member on an old disk from breaking the promises that it has forgotten.
+//! Protects Raft's safety against a disk that was rolled back, such as a restored virtual machine, whose
+//! member has forgotten its votes and acknowledgements.
 //!
 //! Nothing on a disk shows that it has gone back in time, but whatever its member has helped to decide, another voter knows too.
 //! So a starting member *recovers*: it asks the other voters how far they are, and helps only a leader or a candidate that is at

@@ -1,4 +1,5 @@
-//! What a member has learned from the other voters, its *witnesses*, since it began to doubt its disk. This file does no input or output.
+//! The state of a recovery: what a member has learned from the other voters, its *witnesses*, since it began
+//! to check its disk. This file does no input or output.
 //!
 //! An answer never expires, because the witness may have the only other copy of a write. Only a witness that has never answered can
 //! be *excused*, after the startup wait.

@@ -1,4 +1,4 @@
-//! The member's side of a backup, and of its restoration.
+//! The member's side of backup and restore.
 //!
 //! A backup is a member's replica at one place in the log, which an operator fetches in chunks. A restoration bootstraps a new cluster
 //! that runs no instance until all chunks have gone through its log. So it survives a failover, and can be resumed.

@@ -1,4 +1,4 @@
-//! How a recovering member gets as far as its witnesses without a leader.
+//! Lets a recovering member catch up with its witnesses' votes and logs when there is no leader.
 //!
 //! A witness can have a vote or an entry that no other member has, and be unable to win an election. The recovering member can't
 //! ignore those, since it may have forgotten them. Waiting for a leader that has them would stop a sound majority. So the member takes

@@ -1,4 +1,4 @@
-//! When a leader may convert the service's data to its program's `version`.
+//! Decides when a leader may migrate the service's data to its program's `version` during a rolling upgrade.
 //!
 //! Older programs can't serve converted data, so the conversion ends the rollback. The leader waits until a majority has its version,
 //! and each other voter has that version too, has said that it stops, or has been unable to lead for the startup wait. Any other

@@ -1,4 +1,5 @@
-//! How a node finds its cluster, by exchanging hellos with all nodes that it knows. This is rule 5 of [`safety`](crate::safety).
+//! Cluster discovery and bootstrap: a node finds its cluster by exchanging hellos with all nodes that it
+//! knows. This is rule 5 of [`safety`](crate::safety).
 //!
 //! # The phases
 //! `Member::enrol` goes through these in order:

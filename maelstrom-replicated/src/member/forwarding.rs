@@ -1,4 +1,4 @@
-//! Takes requests to the leader, and replies back.
+//! Forwards requests to the leader, and replies back to the clients.
 //!
 //! A request is sent once, to one instance. If that ends, the client gets an indefinite error, as if a bare node had crashed.
 //!

@@ -1,4 +1,4 @@
-//! How a leader finds a [better member](crate::succession), and hands over to it.
+//! Leadership transfer: a leader finds a [better member](crate::succession), and hands over to it.
 //!
 //! 1. While it has a reason, the leader asks all voters for their programs. Each suitable voter [measures](super::measuring) how fast
 //!    it would commit, which also shows that it reaches a majority. The first to finish is the *successor*.

@@ -1,4 +1,4 @@
-//! While a member leads, it runs an instance of the service, with the log as that instance's disk.
+//! The leader's main loop, which runs an instance of the service with the Raft log as that instance's disk.
 //!
 //! An instance begins with a `Begin` entry in the log, and starts from the storage as it is at that entry. A batch of writes
 //! counts only if it is the next batch of the latest instance, because any other batch was computed from a different state.

@@ -1,5 +1,5 @@
-//! How fast a member would commit as the leader: it syncs a write, and then sends as many bytes to a majority. That shows a slow
-//! disk, distant links and thin links alike.
+//! Measures the commit latency that a member would have as the leader: it syncs a write, and then sends as
+//! many bytes to a majority. That reveals a slow disk, high latency and low bandwidth alike.
 
 use std::{collections::BTreeSet, future::pending, pin::pin, rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! How a leader migrates the data, once it [may](super::converting).
+//! Runs a data migration on the leader, once that is [allowed](super::converting).
 //!
 //! The migration is the first step of an instance, and the leader sends no heartbeat during that step. So the leader goes through these stages:
 //!

@@ -1,4 +1,5 @@
-//! One machine's share of a replicated service. Each of its duties is a task, in a file of its own:
+//! A member: the part of a replicated service that runs on one machine. Each of its duties is a task, in a
+//! file of its own:
 //!
 //! | File | Duty |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! An operator's requests. The crate's rustdoc lists them.
+//! Handles the requests of an operator. The crate's rustdoc lists them.
 //!
 //! A change of the members says what is wanted, and waits until the leader's [roster](super::roster) has got there.
 

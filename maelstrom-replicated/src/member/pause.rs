@@ -1,4 +1,5 @@
-//! A pause of the service at its leader. Requests wait, no timer fires, and no batch begins its commit.
+//! Pauses the service on its leader. During a pause, requests wait, no timer fires, and no batch begins its
+//! commit.
 
 use std::cell::{Cell, RefCell};
 

@@ -1,4 +1,5 @@
-//! What members tell each other about their programs. A leader needs that to choose its successor, and to convert the data.
+//! Exchanges information about the members' programs. A leader needs it to choose its successor, and to
+//! decide when to migrate the data.
 
 use std::{rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Passes each message to the duty that it is for.
+//! Dispatches each incoming message to the module that handles it.
 
 use std::rc::Rc;
 

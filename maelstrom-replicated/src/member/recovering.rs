@@ -1,5 +1,6 @@
-//! Asks other members how far they are: all of them during a [recovery](crate::disk_check), and afterwards the leader, whose
-//! [history](crate::history) has to be this member's. These are rules 8 and 9 of [`safety`](crate::safety).
+//! Asks other members for their vote and the end of their log: all of them during a
+//! [recovery](crate::disk_check), and afterwards the leader, whose [history](crate::history) has to be this
+//! member's. These are rules 8 and 9 of [`safety`](crate::safety).
 //!
 //! # The phases of a recovery
 //! The *witnesses* are the other voters. Each promise that this disk may have forgotten is known to one of them.

@@ -1,4 +1,4 @@
-//! How the leader adds and removes members, one change at a time.
+//! Membership changes: the leader adds and removes members, one change at a time.
 //!
 //! A node that asks becomes a learner, and a voter once it has caught up. It then replaces a voter of the same name, whose disk is gone.
 

@@ -1,4 +1,4 @@
-//! What a member says of itself: in its log, as a line for people, and as fields for its host and its operator.
+//! Reports a member's status: in its log, as a line for people, and as fields for its host and its operator.
 
 use std::{collections::BTreeMap, fmt};
 

@@ -1,4 +1,4 @@
-//! What every member does for its own disk.
+//! Periodic disk maintenance on every member: stores the replica, and compacts the Raft log.
 
 use std::{convert::Infallible, pin::pin};
 

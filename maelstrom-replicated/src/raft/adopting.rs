@@ -1,5 +1,5 @@
-//! Votes and entries that a member takes without a candidate or a leader. openraft has no call for that, so it gets made-up messages,
-//! whose replies go nowhere.
+//! Lets a member adopt a vote or log entries without a candidate or a leader. openraft has no API for that,
+//! so it is given synthetic messages, whose replies are discarded.
 
 use maelstrom::{Error, Result};
 

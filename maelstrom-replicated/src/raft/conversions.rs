@@ -1,4 +1,4 @@
-//! Between openraft's types and the forms in which we store and send them.
+//! Conversions between openraft's types and the types that this crate stores and sends.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Why a call of Raft has failed. The texts of openraft's errors can have the system's time in them, which a simulation must not see.
+//! The errors of Raft calls. They replace openraft's errors, whose texts can contain the system's time, which
+//! a simulation must not see.
 
 use std::fmt;
 

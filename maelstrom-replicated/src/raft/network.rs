@@ -1,4 +1,4 @@
-//! Raft's messages on their way out.
+//! openraft's network layer, which sends Raft's messages to other members.
 
 use std::{cell::RefMut, pin::pin, rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! openraft's own tests of a storage and of a runtime.
+//! Runs openraft's own test suites on this crate's storage and runtime.
 
 use std::rc::Rc;
 

@@ -1,4 +1,5 @@
-//! The clock of the node whose future is being polled. The functions of openraft's runtime have no receiver, so it is in a thread-local.
+//! A thread-local that holds the clock of the node whose future is being polled. It is needed because the
+//! functions of openraft's runtime take no `self`.
 
 use std::{
     cell::RefCell,

@@ -1,4 +1,4 @@
-//! Tells the packets of a member from the copies that the network makes of them.
+//! Detects the duplicates that the network makes of a member's packets.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The levels that `RUST_LOG` selects.
+//! Parses `RUST_LOG` into a log level for each target.
 
 use std::{
     io::{self, Write},

@@ -1,4 +1,4 @@
-//! What decides where a thread's events go, for another thread that works in its place.
+//! Passes a thread's logging settings on to another thread that does work on its behalf.
 
 use std::cell::Cell;
 

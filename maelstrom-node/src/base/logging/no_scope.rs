@@ -1,4 +1,4 @@
-//! The replacement of `scope.rs` without the features `log` and `tracing`, which costs a step nothing.
+//! A no-op replacement for `scope.rs`, used without the features `log` and `tracing`.
 
 use std::rc::Rc;
 

@@ -1,4 +1,5 @@
-//! The places at which the nodes of a test have panicked, so that a driver prints each one once.
+//! The source locations at which the nodes of a test have panicked, so that a driver prints each location
+//! only once.
 
 use std::{
     cell::RefCell,

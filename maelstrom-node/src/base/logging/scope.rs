@@ -1,4 +1,4 @@
-//! The node that is running on this thread.
+//! A thread-local scope that routes log events to the node that is currently running on the thread.
 //!
 //! All code of a node, including its tasks, runs within a call of its engine. So the thread identifies the node, even
 //! if many nodes take turns on it, and other simulations run on other threads.

@@ -1,4 +1,4 @@
-//! A destination for the user's own logger or subscriber.
+//! A writer that sends the output of the user's own logger or subscriber to the current node's log.
 
 use std::io::{self, Write};
 

@@ -1,4 +1,5 @@
-//! How much of the latest real time a thread has spent itself, by computing or by waiting for anything but a processor.
+//! Measures a thread's elapsed time excluding scheduler delay: the time that it has computed, or has waited
+//! for anything other than a CPU.
 //!
 //! Linux reports only the time in its own queue for a processor. So a process that a signal or a debugger has stopped looks like one
 //! that sleeps, and that time counts as its own. So does a pause of a virtual machine, but only in a lap in which the thread has slept.

@@ -1,4 +1,5 @@
-//! Times that leave out what a busy machine adds. Drivers measure with them, and the engine never does.
+//! Time measurements that exclude scheduler delay on a busy machine. Drivers use them, and the engine never
+//! does.
 //!
 //! | type | counts | is for |
 //! | --- | --- | --- |

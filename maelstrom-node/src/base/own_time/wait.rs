@@ -1,4 +1,4 @@
-//! The time that other threads or processes have had to answer.
+//! Measures how long other threads or processes have had to answer, excluding their scheduler delay.
 
 use std::{path::Path, time::Duration};
 

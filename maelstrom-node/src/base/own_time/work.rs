@@ -1,4 +1,5 @@
-//! A clock that runs while a thread computes, or while others compute for it.
+//! A CPU-time clock for a thread, which includes the CPU time of other threads and processes that work for
+//! it.
 
 use std::{cell::Cell, ops::Add, time::Duration};
 

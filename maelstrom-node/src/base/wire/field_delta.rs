@@ -1,4 +1,4 @@
-//! Reads the deltas of `#[derive(Merge)]`, which are `{"field": delta}`.
+//! Deserialization of the deltas of `#[derive(Merge)]` structs, which have the form `{"field": delta}`.
 
 use std::{fmt, marker::PhantomData};
 

@@ -1,4 +1,4 @@
-//! [`FieldText`], the JSON of a value from any deserializer.
+//! [`FieldText`], which captures the JSON text of a value from any deserializer.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Values whose fields are those of a message: replies without `reply(…)`, and parameters with `flatten`.
+//! Serialization of flattened values, whose fields become fields of the message: replies without `reply(…)`,
+//! and parameters with `flatten`.
 //!
 //! A value that fields cannot express, such as a unit variant, travels whole in a *spare field*, whose name
 //! begins with `$`.

@@ -1,4 +1,5 @@
-//! Serialization that refuses the values which `serde_json` would silently turn into `null`, and names the remedy for a key that it refuses.
+//! Lossless serialization: rejects the values that `serde_json` would silently turn into `null`, and adds a
+//! suggested fix to the error for an invalid map key.
 
 #![allow(clippy::inline_always, reason = "the names of fields have to reach the writer as constants")]
 

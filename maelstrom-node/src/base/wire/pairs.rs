@@ -1,4 +1,5 @@
-//! The encoding of [`Pairs`], for a parameter or a field that keeps the type of its map.
+//! A serde `with` module that encodes a map like [`Pairs`], for a parameter or a field that keeps its plain
+//! map type.
 //!
 //! ```
 //! use std::collections::HashMap;

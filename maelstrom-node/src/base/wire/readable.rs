@@ -1,4 +1,5 @@
-//! The JSON that `serde_json` writes, but does not read again. `lossless.rs` refuses the values that it would change.
+//! Detects JSON that `serde_json` can write but can't read back. `lossless.rs` rejects the values that it
+//! would read back changed.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Ends the writing of a text that has become too long, so that a huge value does not hold up the node.
+//! Aborts serialization when the output exceeds a size limit, so that a huge value does not block the node.
 //!
 //! The limit belongs to the thread, since generated code passes only a buffer to the writer.
 

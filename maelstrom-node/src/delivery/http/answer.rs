@@ -1,4 +1,4 @@
-//! The status and the body of a response.
+//! Converts a node's reply into the status and body of an HTTP response.
 
 use std::fmt::Display;
 

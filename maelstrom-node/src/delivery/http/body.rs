@@ -1,4 +1,4 @@
-//! The fields of a request and of its reply.
+//! Converts the JSON body of an HTTP request into the fields of a message, and reads the fields of a reply.
 
 use std::{collections::BTreeMap, fmt};
 

@@ -1,4 +1,4 @@
-//! The target and the headers of a request.
+//! Parses the target and the headers of an HTTP request, and checks its origin.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 

@@ -1,4 +1,5 @@
-//! What a request over HTTP means, for the workbench's `run` and for the hosts' gateway. It is exported from `driver_api`.
+//! The mapping between HTTP requests and messages, shared by the workbench's `run` and the hosts' gateway. It
+//! is exported from `driver_api`.
 //!
 //! Each of them has its own server. Values pass as text, so that no number is rounded.
 

@@ -1,4 +1,5 @@
-//! How long each stage may hold an attempt, so that the attempt reaches the node while its key is still known.
+//! The delay budget of a request: how long each stage may hold an attempt, so that it reaches the node before
+//! its idempotency key expires.
 //!
 //! A node keeps a key for at least twice [`RETRY_TIME`] after the attempt that it ran, and no attempt of that call begins later than
 //! `RETRY_TIME` after the first. So a request runs at most once if no attempt is under way for longer than `RETRY_TIME`.

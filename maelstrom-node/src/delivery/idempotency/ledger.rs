@@ -1,4 +1,4 @@
-//! The stored keys and their replies.
+//! The deduplication table: the stored idempotency keys and their replies.
 //!
 //! The storage has all of them. So a start decodes nothing, and a copy of the records has the keys.
 //!

@@ -1,4 +1,4 @@
-//! The *periods* of a node's running time, in which the age of keys is counted. No wall clock affects them.
+//! The clock by which idempotency keys age: *periods* of a node's running time. No wall clock affects them.
 //!
 //! A node that keeps restarting may never run for a whole period. So once it has restarted, it also stores how much of the period has
 //! elapsed, and its next life goes on from there. Lives do not overlap, and time that was not stored is lost, so no period ends early.

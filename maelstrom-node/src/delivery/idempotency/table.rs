@@ -1,4 +1,4 @@
-//! One part of the storage with keys and their replies, within limits.
+//! A size-bounded table of idempotency keys and their replies, kept in one part of the storage.
 //!
 //! A key is stored behind a number by which it expires, so the oldest comes first.
 //!

@@ -1,4 +1,5 @@
-//! Generated requests, kills and jumps of the clock, for a node with tiny limits. The other tests use only the public API.
+//! Randomized tests of idempotency keys: requests, kills and clock jumps, for a node with tiny limits. The
+//! other tests use only the public API.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The message that carries a key.
+//! The wire format of a request with an idempotency key.
 //!
 //! ```text
 //! {"type":"$once","key":"order-17","request":{"type":"add","delta":5},"msg_id":3}

@@ -1,4 +1,6 @@
-//! The protocol of `#[message(reliable)]`: state machines without a clock, which `shared_state/links.rs` connects to a node.
+//! The protocol of `#[message(reliable)]`: ordered, exactly-once delivery with sequence numbers,
+//! acknowledgements and retransmission. It consists of state machines without a clock, which
+//! `shared_state/links.rs` connects to a node.
 //!
 //! The messages that a node queues for another in one *incarnation*, from a start to the next, are a *stream*. The sender's [`Outbox`]
 //! numbers and stores them, and sends one [`Batch`] at a time. The receiver's [`Inbox`] stores a [`Cursor`] behind the last one

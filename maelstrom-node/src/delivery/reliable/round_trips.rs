@@ -1,4 +1,4 @@
-//! [`RoundTrips`], from which a sender learns how long to wait for an acknowledgement.
+//! [`RoundTrips`], a round-trip time estimator that sets the sender's acknowledgement timeout.
 
 use std::{collections::VecDeque, ops::RangeInclusive, time::Duration};
 

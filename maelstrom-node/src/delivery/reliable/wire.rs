@@ -1,4 +1,4 @@
-//! The two messages of the protocol.
+//! The wire format of reliable messages: a batch and its acknowledgement.
 //!
 //! The runtime handles both itself, so no `#[fallback]` gets them.
 //!

@@ -1,4 +1,5 @@
-//! The engine that makes the calls of a host's clients, so that they have the time-outs and retries of any other.
+//! A second engine that makes the calls of a host's clients, so that they get the same timeouts and retries
+//! as any other call.
 
 use std::{
     rc::Rc,

@@ -1,4 +1,5 @@
-//! The thread of a host: the event loop of a program, between an inbox and a hook.
+//! The thread that runs a hosted node: the same event loop as in a program, reading from an inbox and sending
+//! through the user's function.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},

@@ -1,4 +1,5 @@
-//! The file that a program shares with a machine's host. `docs/formats.md` specifies it.
+//! The layout of the activity file, through which a program tells `maelstrom-host` what it is running.
+//! `docs/formats.md` specifies it.
 
 use std::{ops::Range, time::Duration};
 

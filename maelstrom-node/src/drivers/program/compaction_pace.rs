@@ -1,4 +1,4 @@
-//! When a compaction takes a step that no write requires.
+//! Paces the background steps of a log compaction, so that they don't delay requests.
 //!
 //! A request can need many turns of the event loop: it may arrive in pieces, or wait for other members. With a step in each turn, it
 //! would wait for all those steps. So each step is followed by a pause of the same length, in which the node does only its own work.

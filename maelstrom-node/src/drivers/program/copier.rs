@@ -1,4 +1,4 @@
-//! Decides when the data from before a conversion is [copied](crate::storage::kept_copies).
+//! Decides when to make the [backup copy](crate::storage::kept_copies) of the data from before a migration.
 //!
 //! A bare node's copy comes right before the batch that raises a version, so a conversion that fails leaves none. A wrapper asks for
 //! the copies of its inner node. Those get a thread, because a member that is silent for so long would lose its leadership.

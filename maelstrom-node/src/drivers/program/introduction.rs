@@ -1,4 +1,4 @@
-//! What a program tells whoever has started it.
+//! Writes the files in which a program describes its messages to the process that started it.
 
 use std::{
     env, fs,

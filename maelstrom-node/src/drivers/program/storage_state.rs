@@ -1,4 +1,4 @@
-//! What a program tells its host of its storage, so that the host can warn before the disk is full.
+//! Reports the state of a program's storage to its host, so that the host can warn before the disk is full.
 
 use serde_json::json;
 

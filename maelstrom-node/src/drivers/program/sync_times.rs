@@ -1,4 +1,4 @@
-//! The times of a program's syncs, for the metrics of its host.
+//! Reports a program's fsync latencies to its host, for metrics.
 
 use std::{
     mem,

@@ -1,4 +1,4 @@
-//! Input that a second thread reads, for a system that can't poll a pipe. Its test runs on all systems.
+//! Reads input on a second thread, for systems that can't poll a pipe. Its test runs on all systems.
 
 use std::{
     io::{self, BufRead, BufReader, Read},

@@ -1,4 +1,5 @@
-//! What a [`TestNode`](super::TestNode) does, without the type of its node, so that it is compiled once.
+//! The type-erased implementation of [`TestNode`](super::TestNode), which is compiled once for all node
+//! types.
 //!
 //! A panic names the line of the test. So each function on the way to one has `#[track_caller]`, and no closure is on that way.
 

@@ -1,5 +1,5 @@
-//! The virtual time that an embedded runtime takes if it never waits. Without it, a task that polls for the end of a sleep
-//! would stop the clock.
+//! Charges virtual time to an embedded runtime that never goes idle. Otherwise a task that busy-polls for the
+//! end of a sleep would stop the clock.
 
 use std::time::Duration;
 

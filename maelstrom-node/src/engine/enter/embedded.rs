@@ -1,4 +1,4 @@
-//! Engines whose node has another async runtime in it. The crate `maelstrom-tokio` has the only one.
+//! Runs another async runtime within a node's engine. The crate `maelstrom-tokio` has the only such runtime.
 //!
 //! Each step of such an engine is a *turn* of that runtime: handlers run in its context, and then its tasks run. The two
 //! executors alternate until both wait.

@@ -1,4 +1,5 @@
-//! Engines whose node gets virtual time and seeded entropy also when it asks the system.
+//! Sandboxes a simulated node, so that it gets virtual time and seeded entropy even when it asks the
+//! operating system.
 //!
 //! The crate `maelstrom-deterministic` intercepts those calls. This module tells it what to answer, and on which thread.
 //!

@@ -1,4 +1,5 @@
-//! How a call of the driver reaches the node's code. All such calls pass [`run`], which sets up these, from the outside in:
+//! Sets up the environment in which a node's code runs. Every call from the driver into that code passes
+//! through [`run`], which enters these layers, from the outside in:
 //!
 //! 1. the sandbox, in which a simulated node gets virtual time and seeded entropy from the system ([`interception`]);
 //! 2. the node's tokio runtime ([`embedded`]);

@@ -1,4 +1,5 @@
-//! How a wrapper has its driver [keep](crate::storage::kept_copies) the data from before a migration of the inner node.
+//! Lets a wrapper ask its driver for a [backup copy](crate::storage::kept_copies) of the inner node's data
+//! before a migration.
 
 use super::wrapper::Outer;
 use crate::{

@@ -1,4 +1,4 @@
-//! What the engine does for a node that runs as a service.
+//! Engine support for a node that is deployed as a service.
 //!
 //! - [`supervised`] tells `maelstrom-host` what the node is working on, and skips work that has ended the process before.
 //! - [`openapi`] gives that host the node's OpenAPI document.

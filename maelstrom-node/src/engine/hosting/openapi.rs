@@ -1,4 +1,4 @@
-//! How a program gives its OpenAPI document to its host. The driver builds it.
+//! Serves a program's OpenAPI document to its host. The driver builds the document.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,5 @@
-//! What an engine does for a [supervisor](crate::shared_state::supervision): it skips what is in quarantine, and names the timers that fail.
+//! Engine support for a [supervisor](crate::shared_state::supervision): skips quarantined requests and
+//! timers, and reports the timers that fail.
 
 use std::{collections::BTreeMap, mem, thread};
 

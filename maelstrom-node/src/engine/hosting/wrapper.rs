@@ -1,4 +1,5 @@
-//! What a node needs to run another node in an engine of its own, as `maelstrom-replicated` does. It is exported from `driver_api`.
+//! The API for a *wrapper*: a node that runs another node in an inner engine, as `maelstrom-replicated` does.
+//! It is exported from `driver_api`.
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 

@@ -1,4 +1,4 @@
-//! How a node's data outlives its process: storage, transactions, idempotency keys and reliable messages.
+//! The engine's persistence layer: storage, transactions, idempotency keys and reliable messages.
 //!
 //! They are one mechanism, which rests on one rule: all that a step stores is one batch, and no message of the step leaves before that
 //! batch is durable. The engine calls only the functions of this file, in this order:

@@ -1,4 +1,5 @@
-//! Decides whether a node has *taken* a reliable message, which is only then acknowledged.
+//! Delivers a reliable message to its handler, and decides whether the node has *taken* it. Only a taken
+//! message is acknowledged.
 //!
 //! A message is taken once its handler has begun, unless the handler returns `temporarily-unavailable`, or only another program may
 //! make its change. A `#[fallback]`, and a node without the macro, decode for themselves. They leave a message to another program by

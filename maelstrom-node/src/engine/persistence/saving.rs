@@ -1,4 +1,4 @@
-//! The end of each step: afterwards the durable fields are saved, or the step has not happened.
+//! Saves the durable fields at the end of each step. If that fails, the step's output is discarded.
 //!
 //! A step whose fields can't be stored is not undone, since tasks and plain fields may rely on it. Instead the node stops, as if it
 //! had been killed just before that step.

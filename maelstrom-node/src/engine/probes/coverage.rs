@@ -1,4 +1,4 @@
-//! The handlers that have not run yet, by which a search says what it has not covered.
+//! Handler coverage: tracks the handlers that have not run yet, so that a search can report them.
 
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 

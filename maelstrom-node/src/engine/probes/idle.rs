@@ -1,4 +1,4 @@
-//! Long waits in virtual time.
+//! Skips the periodic upkeep steps during a long wait in virtual time.
 //!
 //! A node with a pending durable timer wakes at a fixed interval for *upkeep*: it stores its running time, and reads the wall clock.
 //! Each such step replaces the effect of the one before. So a driver that knows when the next thing happens makes only the last steps

@@ -1,4 +1,4 @@
-//! What the workbench needs of an engine that runs a model or a client.
+//! Accessors through which the workbench inspects an engine that runs a model or a client.
 
 use std::cell::Ref;
 

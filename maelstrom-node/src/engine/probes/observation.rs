@@ -1,4 +1,5 @@
-//! How the model checker begins an [observed step](crate::shared_state::observed::observation), and hashes the node after it.
+//! The model checker's interface to an engine: begins an [observed
+//! step](crate::shared_state::observed::observation), and hashes the node's state after it.
 
 use std::{
     fmt::{self, Write},

@@ -1,4 +1,4 @@
-//! What it takes to compare a node with a copy that is restarted from its storage.
+//! Hooks for comparing a node with a copy that is restarted from its storage.
 //!
 //! Any restart changes the random numbers, loses some running time, and shifts the recurring timers. These hooks remove those differences.
 

@@ -1,4 +1,4 @@
-//! Jumps of time, which move the clocks of a node ahead of its driver's.
+//! Simulated time jumps, which move the clocks of a node ahead of its driver's clock.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Tells a derived test what its open requests wait for.
+//! Detects deadlocks and unbounded waits among the requests that are still open at the end of a derived test.
 //!
 //! The runtime can't see into a lock or a channel, but it sees which task is woken by what. At the end of a run it first lets all time limits
 //! pass. Then it cancels the remaining handlers one by one. If that wakes another task, the handler has held something.

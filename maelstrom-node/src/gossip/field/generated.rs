@@ -1,4 +1,4 @@
-//! What the code for `gossip(field)` calls. It is exported from `__private`.
+//! Support code for the expansion of `gossip(field)`. It is exported from `__private`.
 
 #![allow(missing_docs, reason = "only generated code uses it")]
 

@@ -1,4 +1,4 @@
-//! [`Gossip`], a field of a node that converges with the same field of the other nodes.
+//! [`Gossip`], a field of a node that holds a CRDT and replicates it to the other nodes.
 //!
 //! The field owns the state, and lends it to the gossiping part for each step. If the state lived in the part's
 //! `RefCell`, a handler could not return `&self.seen` without a guard.

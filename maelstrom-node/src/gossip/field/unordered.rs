@@ -1,4 +1,5 @@
-//! Keeps a `Gossip` of a hash set or a hash map at one compile error, that of `gossip(field)`.
+//! Suppresses follow-up compile errors for a `Gossip` of a hash set or a hash map, so that only the error of
+//! `gossip(field)` is shown.
 
 use std::{
     collections::{HashMap, HashSet},

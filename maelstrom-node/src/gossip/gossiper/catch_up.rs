@@ -1,4 +1,5 @@
-//! [`CatchUp`], which tells when a replica that has started has the states of all members that it can reach.
+//! [`CatchUp`], which detects when a newly started replica has received the states of all members that it can
+//! reach.
 //!
 //! Its peers may have just started too. So each says how far the states reach that it has delivered: one hop further than the least
 //! that it has got from its other peers. In a tree, this ends at the leaves. In a cycle, it ends when no member can be further away.

@@ -1,4 +1,4 @@
-//! Takes in a message, and decides whether it needs an answer at once.
+//! Handles an incoming gossip message, and decides whether it needs an immediate answer.
 
 use maelstrom::{Context, Error, Result};
 

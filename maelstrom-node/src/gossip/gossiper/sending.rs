@@ -1,4 +1,4 @@
-//! Makes messages of the batches that are due, and of the acknowledgements that are owed.
+//! Builds and sends gossip messages from the batches that are due and the pending acknowledgements.
 
 use maelstrom::{Context, NodeId};
 

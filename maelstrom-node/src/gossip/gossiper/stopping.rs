@@ -1,4 +1,5 @@
-//! The last messages of a node that shuts down. It gets no answers and its timers have ended, so it sends each change once.
+//! Sends a node's pending changes when it shuts down. The node gets no answers and its timers have stopped,
+//! so it sends each change only once.
 
 use std::{collections::BTreeMap, mem};
 

@@ -1,4 +1,4 @@
-//! [`Inbox`], which upholds the rule that the changes of a peer are merged whole and in order.
+//! [`Inbox`], which buffers a peer's changes so that they are merged in complete groups and in causal order.
 //!
 //! A part of a group may have the removal of an old value without the write that has replaced it. So a replica only ever goes on to
 //! a whole state of its peer: this is the causal delta-merging condition of Almeida, Shoker and Baquero. It needs no knowledge of the

@@ -1,4 +1,4 @@
-//! One end of the link between two nodes: what this end knows of the other, and what it owes it.
+//! The state of one end of a gossip link: what this node knows of the peer, and what it still has to send.
 //!
 //! | From | When | To |
 //! | --- | --- | --- |

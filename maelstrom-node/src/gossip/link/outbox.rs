@@ -1,4 +1,5 @@
-//! [`Outbox`], what one peer has yet to get: new changes from the log, what a repair finds, and reports.
+//! [`Outbox`], the data that still has to be sent to one peer: new changes from the log, the deltas that a
+//! repair has found, and reports.
 
 use std::{
     collections::{BTreeSet, VecDeque},

@@ -1,4 +1,4 @@
-//! [`Piece`], the share of a group that fits into one message.
+//! [`Piece`], the part of a group of deltas that fits into one message.
 
 use std::{collections::VecDeque, mem};
 

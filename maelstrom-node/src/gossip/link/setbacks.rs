@@ -1,4 +1,5 @@
-//! [`Setbacks`], which tells when a link is *stalled*: its peer may answer, but changes do not get through.
+//! [`Setbacks`], which counts timeouts and restarts to detect a *stalled* link: its peer may answer, but
+//! changes do not get through.
 //!
 //! Time alone is no sign of that, since a large state takes long on any link. So only timeouts and restarts count.
 

@@ -1,4 +1,5 @@
-//! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is suspected.
+//! [`Window`], the send window of a link: the batches that the peer has not acknowledged. It retransmits
+//! them, and detects when the peer is suspected to be down.
 
 use std::mem;
 

@@ -1,4 +1,4 @@
-//! [`Delta`], a change as JSON, and how much of it this version of the node understands.
+//! [`Delta`], a change in JSON form, and the check whether this version of the node can read it without loss.
 //!
 //! A delta counts as understood if decoding and encoding it again loses nothing. This test needs no version numbers,
 //! and also works for users' own types.

@@ -1,4 +1,4 @@
-//! [`Merge`], state that is the sum of its deltas.
+//! [`Merge`], the trait of delta-state CRDTs.
 //!
 //! The trait is modelled on `Merge` and `Atomize` in the crate `lattices`: a merge reports whether it changed anything,
 //! and a state can be split into deltas. Depending on `lattices` or `crdts` would add about 30 crates to every node.

@@ -1,4 +1,5 @@
-//! [`Repair`], which finds the deltas that a peer lacks when the log can't tell.
+//! [`Repair`], a set reconciliation that finds the deltas which a peer lacks when the log does not reach back
+//! far enough.
 //!
 //! This is partitioned set reconciliation. The peer answers a question about a slice of the state with a sketch. If the difference
 //! is too large for that, the slice is split. So the cost follows the difference, and the peer has to remember nothing.

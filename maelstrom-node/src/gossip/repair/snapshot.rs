@@ -1,4 +1,5 @@
-//! [`Snapshot`], the whole state with the ids of its deltas, by which two replicas can compare it piece by piece.
+//! [`Snapshot`], the whole state as deltas sorted by id, so that two replicas can compare their states range
+//! by range.
 
 use std::ops::Range;
 

@@ -1,4 +1,5 @@
-//! Link-state routing around broken links: whom this node reaches, which detours that takes, and whom it looks for.
+//! Link-state routing around broken links: computes which members this node can reach, which detours it
+//! needs, and which unreachable members it probes.
 //!
 //! The working links of the graph divide the members into components. Detours join these in a fixed order, as in Kruskal's
 //! algorithm, and one that joins nothing is dropped. Nodes with the same reports thus agree on them.

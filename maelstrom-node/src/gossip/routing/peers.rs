@@ -1,4 +1,4 @@
-//! [`Peers`]: who talks to whom while all links work.
+//! [`Peers`], the topology of gossip links while no link is broken.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,5 @@
-//! [`Recall`], the greetings that forgotten nodes get after a start, a change or a new report.
+//! [`Recall`], which schedules probes to the nodes removed by `forget_peer`, after a start, a change or a new
+//! report.
 //!
 //! A forgotten node that still runs normally comes back by itself. But two sides of a partition may forget each other, and neither
 //! can tell that from a farewell. Probing all the time would end the silence of an idle cluster.

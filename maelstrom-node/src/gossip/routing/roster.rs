@@ -1,4 +1,5 @@
-//! [`Roster`]: who the members are, and what each reports of its links. It spreads like the state, and the greater report wins.
+//! [`Roster`], the membership list, with each member's report on its links. It spreads by gossip like the
+//! state, and the greater report wins.
 //!
 //! While all nodes have the same `node_ids`, all links work and no node restarts, there is no report.
 

@@ -1,4 +1,4 @@
-//! Keeps a write from replacing a value with a field or a variant that this version does not know.
+//! Prevents a write from overwriting a value that has a field or a variant which this version does not know.
 //!
 //! The rule is that of durable fields. The declared defaults travel as deltas of their own, which no type can decode. So an earlier release of
 //! the runtime stores them and passes them on, like any delta that it does not understand.

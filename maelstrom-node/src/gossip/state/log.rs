@@ -1,4 +1,4 @@
-//! The recent deltas of a replica, in the order in which they have changed its state.
+//! The delta log: the recent deltas of a replica, in the order in which they changed its state.
 //!
 //! Each link has a position in this log, so a delta is sent without the name of its origin. Version vectors would let
 //! any two nodes find their difference, but a node's name and a sequence number take four times the bytes of a typical

@@ -1,4 +1,5 @@
-//! [`State`], the way of a delta through a replica: into the store, onto the disk, into the log, and to `on_change`.
+//! [`State`], which applies a delta to a replica: merges it into the store, writes it to disk, appends it to
+//! the log, and passes it to `on_change`.
 
 mod disk;
 mod erasure;

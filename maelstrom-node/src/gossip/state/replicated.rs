@@ -1,4 +1,4 @@
-//! The state as the protocol sees it: without its type. So one copy of the protocol serves all types.
+//! A type-erased view of the gossiped state, so that the protocol is compiled once for all state types.
 //!
 //! The protocol handles deltas only as JSON, because the macro does not know the type of the field. The JSON also gives
 //! the exact size of each delta.

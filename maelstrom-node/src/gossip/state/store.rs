@@ -1,4 +1,5 @@
-//! [`Store`], all that a replica has. It upholds the rule that what was written is what arrives.
+//! [`Store`], the full state of a replica, including the deltas that this version can't read. It guarantees
+//! that deltas are forwarded without loss.
 //!
 //! Only deltas that this version fully understands are ever joined, superseded or encoded again. All others are kept, stored and
 //! passed on verbatim, and the node sees of them what it can read. Within a set or a map with removal they are *sealed*: the

@@ -1,4 +1,4 @@
-//! [`Counter`] and [`GrowCounter`], the sum of what each replica has added.
+//! [`Counter`] and [`GrowCounter`], counter CRDTs whose value is the sum of what each replica has added.
 
 use std::collections::BTreeMap;
 

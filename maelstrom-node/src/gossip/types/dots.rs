@@ -1,4 +1,5 @@
-//! [`Dots`], with which a set or a map tells what has been removed from what has not arrived yet.
+//! [`Dots`], the causal context of a set or a map, which distinguishes a removed insertion from one that has
+//! not arrived yet.
 //!
 //! The dots are modelled on `Orswot` in the crate `crdts`, but ranges replace its version vector. A version vector
 //! would drop an operation that arrives after a later operation of the same replica.

@@ -1,4 +1,4 @@
-//! [`Max`] and [`Min`], the greatest and the least of all values.
+//! [`Max`] and [`Min`], CRDTs that keep the greatest or the least of all values.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 

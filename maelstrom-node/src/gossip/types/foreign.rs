@@ -1,4 +1,5 @@
-//! [`Foreign`], what this version can tell of a delta that it does not fully understand.
+//! [`Foreign`], the readable parts of a delta that another version wrote, and that this version can't fully
+//! decode.
 //!
 //! The keys and dots around an unknown field or variant can still be read. So a set or a map can file the delta where it belongs.
 

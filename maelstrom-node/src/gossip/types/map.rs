@@ -1,4 +1,4 @@
-//! `BTreeMap`, a map of mergeable values that keeps its keys.
+//! `BTreeMap` as a grow-only map of CRDTs.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 

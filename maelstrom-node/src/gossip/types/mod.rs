@@ -1,4 +1,4 @@
-//! The ready mergeable types, each with the methods that edit it.
+//! The built-in CRDTs, each with the methods that edit it.
 
 mod aw_map;
 mod counter;

@@ -1,4 +1,4 @@
-//! What the maps with removal ask of their values, through [`Merge::NESTING`].
+//! The interface through which `AwMap` and `OrMap` look into nested CRDTs, exposed as [`Merge::NESTING`].
 //!
 //! A value is a tree of fields, keys and elements. Its *leaves* are elements, counters, and all types that keep the provided constant.
 //!

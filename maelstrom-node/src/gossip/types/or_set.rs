@@ -1,4 +1,4 @@
-//! [`OrSet`], a set with removal.
+//! [`OrSet`], an observed-remove set CRDT.
 
 use std::{
     borrow::Borrow,

@@ -1,4 +1,5 @@
-//! [`Register`], a value whose last write wins, and [`Stamp`], which orders writes.
+//! [`Register`], a last-write-wins register, and [`Stamp`], the hybrid logical timestamp that orders its
+//! writes.
 
 use std::{cmp::Ordering, collections::BTreeMap, fmt, time::Duration};
 

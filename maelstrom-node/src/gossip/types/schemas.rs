@@ -1,4 +1,4 @@
-//! The JSON Schemas of the ready types, which are those of their content.
+//! The JSON Schemas of the built-in CRDTs, which are the schemas of their content.
 
 use std::{
     borrow::Cow,

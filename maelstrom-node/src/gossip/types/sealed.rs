@@ -1,4 +1,5 @@
-//! [`Sealed`], an update of another version, which a set or a map keeps as it was written until its dot is removed.
+//! [`Sealed`], an update written by another version, which a set or a map keeps verbatim until its dot is
+//! removed.
 
 use std::{
     borrow::Borrow,

@@ -1,4 +1,4 @@
-//! `BTreeSet`, a set that only grows.
+//! `BTreeSet` as a grow-only set CRDT.
 
 use std::collections::BTreeSet;
 

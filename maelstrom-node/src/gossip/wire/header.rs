@@ -1,4 +1,4 @@
-//! [`Header`], what every message says about its link.
+//! [`Header`], the link metadata in every gossip message.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 

@@ -1,4 +1,4 @@
-//! What the one message of the protocol consists of.
+//! The wire format of the gossip protocol, which has a single message type.
 //!
 //! Its type begins with the name of the gossiped field:
 //!

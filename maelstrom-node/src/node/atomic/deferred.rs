@@ -1,4 +1,4 @@
-//! A request whose handler has returned a `Later`.
+//! Atomicity for a request whose handler has returned a `Later`.
 //!
 //! That handler commits before its result is known, as at an `.await`. After an effect, no error may say that nothing has happened.
 

@@ -1,4 +1,4 @@
-//! The handlers of an `atomic` node, which take effect completely or not at all.
+//! Transactions for the handlers of an `atomic` node, which take effect completely or not at all.
 //!
 //! | File | Job |
 //! | --- | --- |

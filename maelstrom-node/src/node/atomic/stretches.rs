@@ -1,4 +1,5 @@
-//! The `async` code of an atomic node. Each *stretch*, from one `.await` that waits to the next, is a transaction.
+//! Transactions for the `async` code of an atomic node. Each *stretch* of code, from one suspending `.await`
+//! to the next, is one transaction.
 //!
 //! Once a stretch has had an effect, an `Err` undoes nothing, since the last changes may be the refund for the first. The caller then
 //! gets an indefinite error. A read-only call is no effect, and neither is a request that the host could not deliver.

@@ -1,4 +1,5 @@
-//! [`Ticket`], by which the receiver of an effect learns that its transaction was undone.
+//! [`Ticket`], which lets the receiver of a side effect check whether the transaction that caused it was
+//! rolled back.
 //!
 //! Injectors and wakers work on any thread, and so can't refer to their runtime. Hence the thread knows its open transaction.
 

@@ -1,4 +1,4 @@
-//! One run of an atomic node's code, up to its end or its next `.await`.
+//! A transaction: one run of an atomic node's code, up to its end or its next `.await`.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},

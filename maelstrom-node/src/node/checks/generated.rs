@@ -1,4 +1,4 @@
-//! What the code for `#[invariant]` uses. It is exported from `__private`.
+//! Support code for the expansion of `#[invariant]`. It is exported from `__private`.
 
 #![allow(missing_docs, clippy::missing_panics_doc, reason = "only generated code uses it")]
 

@@ -1,4 +1,4 @@
-//! The invariants of one node or part.
+//! Checks the invariants of one node or part.
 //!
 //! Nothing here is hidden state for the model checker. Between two steps `before` equals the node, and a trace ends at its first failure.
 

@@ -1,4 +1,4 @@
-//! What a test checks after each handler. A program checks nothing.
+//! The checks that a test runs after each handler. In production, none of them runs.
 //!
 //! | File | Job |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! Values that have changed places within a record.
+//! Detects values that have been reordered or swapped within a record.
 //!
 //! JSON has one kind of list, so the field's type is asked what a list is. A set reads as equal in any order, and a tuple or an array
 //! can't be read with an element less.

@@ -1,4 +1,4 @@
-//! Whether two values may mean the same. Their types are not known, so in doubt they do.
+//! A lenient comparison of two JSON values. Their Rust types are not known, so in doubt they count as equal.
 //!
 //! The order of a list does not count, since it may be a `HashSet`. Nor does an entry that has only zeros and empty collections, since
 //! `entry(key).or_default()` is a common way to read one.

@@ -1,4 +1,4 @@
-//! The values by which an invariant or a property says why it does not hold.
+//! `with_values`, which adds values to the failure message of an invariant or a property.
 
 use std::{cell::Cell, fmt};
 

@@ -1,4 +1,4 @@
-//! One request to several nodes.
+//! Scatter-gather calls: one request to several nodes, which waits for a quorum or for all replies.
 
 use std::{
     collections::BTreeSet,

@@ -1,4 +1,4 @@
-//! The options of a call, for a host that sends the request itself.
+//! The timeout and retry options of a call, for a host that sends the request itself.
 
 use std::time::Duration;
 

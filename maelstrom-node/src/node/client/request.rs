@@ -1,4 +1,4 @@
-//! Sending a request, with time-outs and retries.
+//! Sends a request, with timeouts and retries.
 
 use std::{
     fmt,

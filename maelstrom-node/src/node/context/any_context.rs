@@ -1,4 +1,4 @@
-//! A [`Context`](super::Context) without the type of its node, so that this code is compiled once.
+//! A type-erased [`Context`](super::Context), whose code is compiled once for all node types.
 
 use std::{
     any::{Any, TypeId},

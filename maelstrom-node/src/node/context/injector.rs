@@ -1,4 +1,4 @@
-//! Events from other threads.
+//! Injection of events into a node from other threads.
 
 use std::{
     any::Any,

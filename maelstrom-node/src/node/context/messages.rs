@@ -1,4 +1,4 @@
-//! Sending and replying.
+//! The methods of `Context` that send messages and replies.
 
 use serde::Serialize;
 

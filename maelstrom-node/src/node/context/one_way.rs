@@ -1,4 +1,5 @@
-//! Finds mistakes around a `#[message]`: a request that it does not answer, and a reply that has no request.
+//! Detects two mistakes with a `#[message]` handler: a request that it leaves unanswered, and a reply to a
+//! message that was not a request.
 //!
 //! One handler may serve requests and one-way messages on purpose, so only some of the dropped replies are reported.
 

@@ -1,4 +1,4 @@
-//! [`Context::spawn`], and how it depends on whether handlers share the node.
+//! [`Context::spawn`], whose signature depends on whether the node's `async` handlers take `&self`.
 
 use std::{
     panic::AssertUnwindSafe,

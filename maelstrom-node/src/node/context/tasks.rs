@@ -1,4 +1,4 @@
-//! Waiting, and running `async` handlers.
+//! The methods of `Context` that sleep, set timeouts, and run `async` handlers.
 
 use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc, thread, time::Duration};
 

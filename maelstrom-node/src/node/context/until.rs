@@ -1,4 +1,4 @@
-//! Waiting for a condition on the node.
+//! The methods of `Handle` that wait for a condition on the node, as a long poll does.
 
 use std::{rc::Rc, time::Duration};
 

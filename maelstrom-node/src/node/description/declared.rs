@@ -1,4 +1,5 @@
-//! What annotations declare about messages. Generated code makes constants of these types.
+//! The types that describe a node's messages as its annotations declare them. Generated code defines
+//! constants of these types.
 
 #![allow(missing_docs, reason = "only generated code uses it")]
 

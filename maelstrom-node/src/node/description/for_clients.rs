@@ -1,4 +1,4 @@
-//! What clients can send to a program, as it tells `maelstrom-workbench run` and the host of a machine.
+//! Lists the messages that clients can send to a program, for `maelstrom-workbench run` and `maelstrom-host`.
 
 use serde_json::Value;
 

@@ -1,4 +1,5 @@
-//! What a derived load learns of a node: the messages of clients, and the types of their parameters.
+//! Reflection for derived workloads: the messages that clients can send to a node, and the types of their
+//! parameters.
 //!
 //! A type shows itself by reading from a deserializer of the workbench. The generated function that lets it do so is generic over
 //! that deserializer, so it is compiled only where a test names it.

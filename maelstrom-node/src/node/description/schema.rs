@@ -1,4 +1,4 @@
-//! A description as JSON Schema.
+//! Renders a protocol description as JSON Schema.
 
 use std::collections::BTreeSet;
 

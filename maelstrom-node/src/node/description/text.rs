@@ -1,4 +1,4 @@
-//! A description as text.
+//! Renders a protocol description as text.
 
 use std::fmt::{self, Display, Formatter};
 

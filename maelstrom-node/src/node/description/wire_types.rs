@@ -1,4 +1,4 @@
-//! The schemas of this crate's types for fields.
+//! The JSON Schemas of `NodeId`, `Bytes` and `Pairs`.
 
 use std::borrow::Cow;
 

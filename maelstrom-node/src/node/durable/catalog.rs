@@ -1,4 +1,4 @@
-//! The stored names of the durable fields that a node or a part has had.
+//! The catalog: the stored list of the durable fields that a node or a part has had.
 //!
 //! They tell an emptied map from a new one, which gets its first values, and from one whose data another version has moved away.
 

@@ -1,4 +1,4 @@
-//! What the runtime needs of a durable value of any type.
+//! The type-erased interface through which the runtime loads, saves and reverts a durable field.
 
 use std::sync::Arc;
 

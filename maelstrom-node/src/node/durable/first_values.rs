@@ -1,4 +1,5 @@
-//! Keeps the first values that `#[init]` has made of stored data from being dropped.
+//! Prevents data loss when `#[init]` turns stored data into the initial value of a field that already has a
+//! stored value.
 //!
 //! An `#[init]` may remove the data of a field, and return it as the first value of another. That works only once: after a rollback
 //! and a second upgrade, the other field has a stored value, which replaces the first one.

@@ -1,4 +1,4 @@
-//! What a start does about the durable fields that only other versions of the node have.
+//! Startup checks for the stored data of durable fields that this version of the node has removed or renamed.
 //!
 //! If the start removes all data of such a field, the field is marked as *moved*. A version that has the field then refuses to start,
 //! because it would serve the field as empty. If the start leaves the data, it logs once that the data has no owner.

@@ -1,4 +1,4 @@
-//! What the code for `durable(field)` and `#[loaded]` uses. It is exported from `__private`.
+//! Support code for the expansion of `durable(field)` and `#[loaded]`. It is exported from `__private`.
 
 #![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code uses it")]
 

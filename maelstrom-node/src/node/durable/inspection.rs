@@ -1,4 +1,4 @@
-//! The records of the durable fields, as the checks of a test compare them.
+//! Reads the records of the durable fields for the checks of a test.
 
 use std::{
     any::Any,

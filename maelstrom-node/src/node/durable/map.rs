@@ -1,4 +1,4 @@
-//! [`DurableMap`], as its user sees it.
+//! [`DurableMap`] and its public methods.
 
 use std::{
     borrow::Borrow,

@@ -1,4 +1,4 @@
-//! How a [`DurableMap`] is loaded, and how its changes become records.
+//! Loads a [`DurableMap`] from its records, and turns its changes into records.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! The catalogs in stored data that no node is running on, as an export reads them and an import completes them.
+//! Offline access to the catalogs in stored data: an export reads them, and an import completes them.
 
 #![allow(clippy::missing_errors_doc, reason = "only our own crates use it")]
 

@@ -1,4 +1,5 @@
-//! The empty maps that a start has dropped while it added fields, which may have been a forgotten `rename`.
+//! Tracks the empty maps that an upgrade has dropped while it added fields, since that may be a forgotten
+//! `rename`.
 //!
 //! Such a start loses nothing, so it is allowed, and the map stays in the catalog, so the rollback is allowed too. But the old program may
 //! then fill the map, as an old leader does during a rolling upgrade. This list lets the added fields still count as new against that

@@ -1,4 +1,5 @@
-//! The identity of a durable value, which tells whether a field was replaced, and finds the values that no listed field has.
+//! The identity of a durable value, used to detect that a field's value was replaced, and to find values that
+//! are in no listed field.
 //!
 //! The macro does not see the fields of a node, and `Durable::new` gets no context. So the thread collects new values.
 

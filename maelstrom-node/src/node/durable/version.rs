@@ -1,4 +1,4 @@
-//! The versions of a node's stored data, and the start that raises them.
+//! Schema versions of a node's stored data, and the migrations that raise them at startup.
 //!
 //! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Before any `#[init]`, it
 //! calls the functions in `convert(…)` and writes the new versions, so all of that is in one batch. The batch is

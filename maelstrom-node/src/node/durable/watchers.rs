@@ -1,4 +1,4 @@
-//! Which waiters watch which entry of a durable map.
+//! Tracks which waiting tasks watch which entry of a durable map.
 //!
 //! They belong to the field's slot, since its value may be replaced. Keys are compared as values, since equal ones may be written
 //! differently.

@@ -1,4 +1,4 @@
-//! What the option `atomic` means for a node with parts, modules and protocols.
+//! Checks and queries for the option `atomic` across a node's parts, modules and protocols.
 
 use std::collections::BTreeSet;
 

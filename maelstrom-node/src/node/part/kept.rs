@@ -1,4 +1,4 @@
-//! The parts with which an atomic node has started.
+//! Keeps the parts of an atomic node alive, so that a handler which replaces one can be rolled back.
 //!
 //! A handler may replace a `Part`, as in `*self = Self::default()`. The new one would never start, so that handler fails. To undo it, the
 //! old part has to outlive its field.

@@ -1,4 +1,4 @@
-//! Where a node and its parts store their data.
+//! The storage layout: the names under which a node and its parts store their data.
 //!
 //! A part's data is under the name of its field. But one in `extends(…)` takes the place of its owner, which moves aside. So
 //! extending a node moves no data, and the two share no keys.

@@ -1,4 +1,5 @@
-//! The stored list of a node's parts. It tells a start which parts are new, and which data has been a part's.
+//! The stored list of a node's parts. At startup it shows which parts are new, and which data belonged to a
+//! part.
 //!
 //! The list also has the fields of the `Merge` structs in each durable gossiped field, as `part.outer.inner`.
 //!

@@ -1,5 +1,5 @@
-//! The types of messages that nodes handle. They find the part that handles a message, and, while the node is compiled,
-//! two parts that handle the same.
+//! The table of the message types that a node handles. It routes a message to the part that handles it, and
+//! detects at compile time that two parts handle the same type.
 //!
 //! The macro generates one constant, `Messages`, for each node and protocol. The routing to parts, the checks for conflicts and
 //! overrides, a search's coverage of handlers and `describe` all read this constant. It also says whether the handlers need

@@ -1,4 +1,5 @@
-//! What generated code needs to give a node's client and event enum the handlers of its modules. It is exported from `__private`.
+//! Support code that adds the handlers of a node's modules to its generated client and event enum. It is
+//! exported from `__private`.
 
 #![allow(missing_docs, reason = "only generated code uses it")]
 

@@ -1,4 +1,5 @@
-//! The check, while a node is compiled, that a handler with `overrides` serves the callers of the part's own.
+//! A compile-time check that a handler with `overrides` is compatible with the callers of the part's handler
+//! that it replaces.
 //!
 //! An overriding handler passes its message on by calling the part's method. Such a call is type-checked, and lets the
 //! handler change both the request and the reply.

@@ -1,4 +1,5 @@
-//! What a node does with its parts: it starts them after itself, passes messages to them, and shuts them down.
+//! The owner's side of parts: a node starts its parts after itself, routes messages to them, and shuts them
+//! down.
 
 use std::{any::Any, borrow::Borrow, future::ready, marker::PhantomData, rc::Rc};
 

@@ -1,4 +1,4 @@
-//! Names the stored data that a changed layout of parts has left behind.
+//! Finds the stored data that is orphaned after the layout of a node's parts has changed.
 
 use std::collections::BTreeSet;
 

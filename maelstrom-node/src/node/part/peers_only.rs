@@ -1,4 +1,4 @@
-//! Which types of messages are only for peers. The engine and `describe` both ask here.
+//! Determines which message types are only for peers. Both the engine and `describe` use this module.
 
 use super::{Messages, PartMessages};
 

@@ -1,4 +1,4 @@
-//! What a node has to be like to be replicated. rustc evaluates these checks.
+//! Compile-time checks that a node can be replicated.
 
 use super::{Messages, Part, PartKind, text::Text};
 use crate::node::{any_node::UnstartedNode, definition::Node, participant::Participant};

@@ -1,4 +1,5 @@
-//! How a node or a part starts: `#[init]`, its durable fields, its parts, and `#[loaded]`, in this order.
+//! The startup sequence of a node or a part: `#[init]`, its durable fields, its parts, and `#[loaded]`, in
+//! this order.
 
 use std::{future::poll_fn, pin::pin};
 

@@ -1,4 +1,4 @@
-//! Texts in constants, for the errors of checks that run while a node is compiled.
+//! String building in `const` functions, for the error messages of compile-time checks.
 
 /// A longer one than its buffer is an error.
 #[derive(Clone, Copy)]

@@ -1,4 +1,5 @@
-//! Which fields a message may have, with `deny_unknown_fields` or over HTTP. The engine and the descriptions all ask here.
+//! Determines which fields a message may have, with `deny_unknown_fields` or over HTTP. The engine and all
+//! protocol descriptions use this module.
 //!
 //! Like `peers_only`, the option applies to a message that meets it on the way to its handler, or to a handler that this one overrides.
 

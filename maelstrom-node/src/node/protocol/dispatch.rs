@@ -1,4 +1,4 @@
-//! The way of a message from a protocol to the method that implements it.
+//! Dispatches a protocol's message to the method that implements it.
 //!
 //! The protocol decodes the message and encodes the reply. The implementation runs the user's method in between, so only it
 //! knows whether that is `async`. No types pass between them: `signature` compares those, so a mistake is reported only there.

@@ -1,4 +1,5 @@
-//! What the code for `#[maelstrom::protocol]` and its implementations calls. It is exported from `__private`.
+//! Support code for the expansion of `#[maelstrom::protocol]` and its implementations. It is exported from
+//! `__private`.
 
 #![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code uses it")]
 

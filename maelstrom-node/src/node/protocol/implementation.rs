@@ -1,4 +1,4 @@
-//! The checks, while a node is compiled, of what the types of a protocol's trait do not say.
+//! Compile-time checks of a protocol's implementation, for the rules that the trait's types can't express.
 
 use super::generated::Declares;
 use crate::node::{

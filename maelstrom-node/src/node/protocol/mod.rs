@@ -1,4 +1,4 @@
-//! [`Protocol`]: a set of messages, apart from who handles them.
+//! [`Protocol`]: a set of messages, independent of the node that handles them.
 
 mod dispatch;
 pub(crate) mod generated;

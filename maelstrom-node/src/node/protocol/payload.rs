@@ -1,4 +1,4 @@
-//! What the `Deserialize` of a node's payload enum calls. It is exported from `__private`.
+//! Support code for the generated `Deserialize` of a node's payload enum. It is exported from `__private`.
 
 #![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code uses it")]
 

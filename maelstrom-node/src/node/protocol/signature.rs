@@ -1,4 +1,5 @@
-//! Has rustc compare the types of a node's method with those in its protocol, and report a difference in the user's terms.
+//! Trait bounds that make rustc compare the types of a node's method with those in its protocol, and report a
+//! mismatch in the user's terms.
 
 #![allow(missing_docs, reason = "only generated code uses it")]
 

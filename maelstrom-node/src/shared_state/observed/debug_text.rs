@@ -1,4 +1,4 @@
-//! What the `Debug` text of a node says about its state.
+//! Hashes the `Debug` text of a node's state, and detects when that text omits something.
 
 use std::{hash::Hasher, str::Chars};
 

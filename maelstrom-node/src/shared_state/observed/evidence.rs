@@ -1,4 +1,5 @@
-//! What the handlers of a derived test have done, as far as no history shows it.
+//! Collects facts about the handlers of a derived test that the history of requests and replies does not
+//! show.
 
 use std::{
     cell::{Cell, RefCell},

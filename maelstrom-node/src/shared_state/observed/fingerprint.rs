@@ -1,5 +1,5 @@
-//! What an engine tracks so that equal states of its node can be recognised: the names of its tasks, and ids of
-//! requests that follow from their content.
+//! State fingerprints for the model checker: hashes that identify a node's pending tasks, and request ids
+//! that are derived from the requests' content.
 
 use std::{
     cell::{Cell, RefCell},

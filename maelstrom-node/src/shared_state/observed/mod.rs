@@ -1,4 +1,4 @@
-//! What only tests observe of a node. A node needs none of it to handle its messages.
+//! Instrumentation that only tests use. A node needs none of it to handle its messages.
 //!
 //! - [`observation`] chooses what a step draws, and reports what it has used.
 //! - [`fingerprint`] names pending tasks and requests, so that equal states can be recognised.

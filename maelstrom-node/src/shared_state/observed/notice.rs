@@ -1,4 +1,5 @@
-//! Facts that a test has to know, although no message shows them. An engine reports them only if its driver asks.
+//! Notices: out-of-band facts about a node that a test needs, and that no message shows. An engine reports
+//! them only if its driver asks.
 
 use std::fmt;
 

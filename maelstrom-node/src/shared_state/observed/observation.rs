@@ -1,4 +1,5 @@
-//! Observed steps, by which the model checker controls and sees all that a node's future depends on.
+//! Observed steps, in which the model checker controls and records everything that a node's future behaviour
+//! depends on.
 //!
 //! That is its state, its storage, its timers, its waiting tasks, its random generator and its clock. Futures
 //! can't be compared, so a task is named by all that it can have read: see [`Fingerprints::mix`].

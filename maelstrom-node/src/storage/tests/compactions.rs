@@ -1,4 +1,4 @@
-//! Compactions in tiny steps, between generated writes.
+//! Tests that run compactions in tiny steps, between generated writes.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! What keeps the cost of an operation apart from unrelated data.
+//! Tests that the cost of an operation does not depend on the amount of unrelated data.
 
 use proptest::prelude::*;
 

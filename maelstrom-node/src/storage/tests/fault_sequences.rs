@@ -1,5 +1,5 @@
-//! Sequences of restarts, faults and power losses on a modelled disk. After each the log opens, and has all that a node
-//! has acknowledged or served.
+//! Tests sequences of restarts, faults and power losses on a modelled disk. After each sequence, the log must
+//! open, and contain everything that a node has acknowledged or served.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! Generated writes on disks that fill up, in runs of any length.
+//! Tests generated writes on disks that fill up, in runs of any length.
 
 use rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 

@@ -1,4 +1,5 @@
-//! Files that are rewritten because their version is old, or because a prefix of the log was dropped.
+//! Tests of files that are rewritten because their format version is old, or because a prefix of the log was
+//! dropped.
 
 use super::{FILE, FakeDirectory, Stored, UNSYNCED, WriteAheadLog, sample};
 

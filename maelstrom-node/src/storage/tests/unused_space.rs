@@ -1,4 +1,5 @@
-//! Files with unused space: after any subset of their unsynced sectors has reached the disk, after damage, and if they can't grow.
+//! Tests of files with preallocated space: after any subset of their unsynced sectors has reached the disk,
+//! after corruption, and when they can't grow.
 
 use std::{
     cell::RefCell,

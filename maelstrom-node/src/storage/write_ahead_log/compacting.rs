@@ -1,4 +1,5 @@
-//! The life of a [compaction](crate::storage::compaction) in a log.
+//! Starts, advances, completes and abandons the [compaction](crate::storage::compaction) of a write-ahead
+//! log.
 //!
 //! **A compaction is optional work.** Whatever fails before its rename only removes the copy, and the log goes on with the old file.
 

@@ -1,4 +1,4 @@
-//! When the retained keys of a node with an `idempotency_ttl` expire.
+//! Computes the expiry times of the keys that a node with an `idempotency_ttl` retains.
 //!
 //! Each key is stored behind its *expiry*, the last second in which it counts. So a program with a shorter `idempotency_ttl` forgets none early.
 //!

@@ -1,4 +1,5 @@
-//! Generated orders, pauses and restarts over many days, for a node with tiny tables.
+//! Randomized tests of key retention: orders, pauses and restarts over many days, for a node with tiny
+//! tables.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,5 @@
-//! The caller's side of numbered keys, as in section 6.3 of Ongaro's dissertation on Raft.
+//! Client sessions, as in section 6.3 of Ongaro's dissertation on Raft: the caller's side of numbered
+//! idempotency keys.
 //!
 //! A *session* makes one call at a time, and numbers its calls. So each call says that the replies of all earlier ones have arrived.
 //! The node then keeps only the session's latest entry, whose number also refuses late copies of the earlier calls. A caller has as many

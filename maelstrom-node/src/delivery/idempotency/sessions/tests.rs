@@ -1,5 +1,6 @@
-//! A real caller and a real node with tiny limits, between which requests are lost, copied and late. The node is killed, restored from
-//! backups, and is replaced now and then by one that knows only plain keys.
+//! Randomized tests of client sessions, with a real caller and a real node with tiny limits. Requests are
+//! lost, duplicated and delayed. The node is killed, restored from backups, and sometimes replaced by one
+//! that knows only plain keys.
 
 use std::{
     cell::RefCell,

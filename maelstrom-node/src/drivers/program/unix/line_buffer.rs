@@ -1,4 +1,4 @@
-//! Input split into lines.
+//! A buffer that splits input into lines.
 
 use std::{io, os::fd::AsFd};
 

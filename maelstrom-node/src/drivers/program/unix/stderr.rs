@@ -1,4 +1,4 @@
-//! Standard error, which its reader may close.
+//! Handles a standard error stream whose reader has closed it.
 
 use std::{
     fs::File,

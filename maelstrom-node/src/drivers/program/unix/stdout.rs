@@ -1,4 +1,4 @@
-//! Standard output, which only messages may reach.
+//! Reserves standard output for messages, and redirects all other output to stderr.
 
 use std::{fs::File, io, os::fd::AsFd};
 

@@ -1,4 +1,5 @@
-//! [`Queues`], in which a step looks only at the ends, however many wait.
+//! [`Queues`], which holds waiters in FIFO queues, so that a step examines only the ends of each queue,
+//! however many waiters there are.
 
 use std::collections::{BTreeMap, VecDeque};
 

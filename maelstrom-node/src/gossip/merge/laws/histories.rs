@@ -1,4 +1,4 @@
-//! Random histories of replicas, as the sequences of deltas that they merge.
+//! Generates random histories of replicas, as the sequences of deltas that each replica merges.
 
 use std::{mem, time::Duration};
 

@@ -1,4 +1,4 @@
-//! [`Law`], and the check of each on a sequence of deltas.
+//! [`Law`], the algebraic laws of a CRDT, and their checks on a sequence of deltas.
 
 use std::fmt::{self, Debug};
 

@@ -1,4 +1,4 @@
-//! [`check_laws`], a random test of an implementation of [`Merge`].
+//! [`check_laws`], a property-based test for implementations of [`Merge`].
 //!
 //! `histories` makes sequences of deltas, and `law` judges one sequence.
 

@@ -1,4 +1,4 @@
-//! How an [`AwMap`] merges a delta.
+//! Merges deltas into an [`AwMap`].
 //!
 //! A removed write stays in its leaf as a *stand-in* while that leaf has a sealed update, which may have replaced it. Otherwise a key
 //! that was only overwritten would vanish at a version that can't read the new value.

@@ -1,4 +1,4 @@
-//! [`AwMap`], a map in which an update wins over a concurrent removal.
+//! [`AwMap`], an add-wins map CRDT: an update wins over a concurrent removal.
 //!
 //! It is an observed-remove set of updates, with one set of dots for all depths (Almeida, Shoker and Baquero, 2018). `editing` makes
 //! a `delta`, and `merging` keeps the values in step with the updates that remain.

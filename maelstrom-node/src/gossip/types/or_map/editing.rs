@@ -1,4 +1,4 @@
-//! How an edit of an [`OrMap`], or of a value in it, becomes deltas.
+//! Turns edits of an [`OrMap`], or of a value in it, into deltas.
 
 use std::{borrow::Borrow, time::Duration};
 

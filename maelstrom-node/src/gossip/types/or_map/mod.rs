@@ -1,4 +1,4 @@
-//! [`OrMap`], a map of mergeable values with removal.
+//! [`OrMap`], an observed-remove map of CRDTs.
 //!
 //! A removal wins over a concurrent update, so that the map need not store each update separately, as `AwMap` does. If
 //! the update won without that, a counter would bring back the amount that was removed. A generation number for each

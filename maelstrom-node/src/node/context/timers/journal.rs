@@ -1,4 +1,4 @@
-//! What the open transaction of an atomic node has done to the timers.
+//! The undo log of the timer changes in the open transaction of an atomic node.
 
 use std::{
     cell::{Cell, RefCell},

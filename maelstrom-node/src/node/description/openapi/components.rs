@@ -1,4 +1,4 @@
-//! The named schemas of a document: types, bodies, and the variants of enums.
+//! The `components` section of the OpenAPI document: the named schemas of types, bodies and enum variants.
 //!
 //! Names are decided last, when all schemas are known. Until then, a reference ends in its schema's position.
 

@@ -1,4 +1,4 @@
-//! A description as an OpenAPI document.
+//! Renders a protocol description as an OpenAPI document.
 //!
 //! The JSON Schema allows every body that a node reads. This document has one plain form of each instead, since generators of clients
 //! can't follow the other.

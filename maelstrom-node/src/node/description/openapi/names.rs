@@ -1,4 +1,5 @@
-//! The names of schemas. Generators make a type of each, so each name has to be a distinct identifier.
+//! Chooses the names of the OpenAPI schemas. Client generators make a type of each schema, so each name must
+//! be a distinct identifier.
 //!
 //! A name follows from its own type or handler alone, so that a new handler renames nothing. If two schemas still want the same
 //! name, neither gets it: it would otherwise pass from one to the other.

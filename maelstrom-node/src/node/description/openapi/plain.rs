@@ -1,4 +1,4 @@
-//! Rewrites what schemars makes into the part of JSON Schema that generators of clients follow.
+//! Rewrites the output of schemars into the subset of JSON Schema that client generators support.
 
 use schemars::{Schema, transform::transform_subschemas};
 use serde_json::{Map, Value, json};

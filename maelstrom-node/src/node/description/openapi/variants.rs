@@ -1,4 +1,4 @@
-//! What tells the variants of an enum apart.
+//! Finds the discriminator of an enum's schema, and the names of its variants.
 
 use std::collections::BTreeSet;
 

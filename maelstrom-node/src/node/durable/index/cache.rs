@@ -1,4 +1,4 @@
-//! The list of a map's indexes, and the keys that they have missed.
+//! The cache of a map's secondary indexes, with the keys that have changed since they were last updated.
 
 use std::{
     any::Any,

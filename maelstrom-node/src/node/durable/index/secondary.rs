@@ -1,4 +1,4 @@
-//! [`SecondaryIndex`], as its user sees it.
+//! [`SecondaryIndex`], the public type for look-ups in an index.
 
 use std::{
     borrow::Borrow,

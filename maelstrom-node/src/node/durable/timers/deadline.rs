@@ -1,4 +1,4 @@
-//! When a durable timer is due, and how that is stored: `["running",3000000000]` or `["unix",…]`.
+//! The deadline of a durable timer, and its stored form: `["running",3000000000]` or `["unix",…]`.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! What the runtime does with a [`DurableTimers`]: it loads, saves and reverts it, and takes the timers that are due.
+//! The runtime's interface to a [`DurableTimers`] field: loads, saves and reverts it, and takes the timers
+//! that are due.
 
 use std::{
     any::Any,

@@ -1,4 +1,4 @@
-//! [`DurableTimers`], as its user sees it.
+//! [`DurableTimers`] and its public methods.
 //!
 //! The field is a durable map of deadlines (`deadline.rs`), so undoing and replicating it need nothing new. `field.rs` keeps these in the
 //! order in which they are due. `schedule.rs` tells the engine when that is, by the wall clock or the `running_time.rs`.

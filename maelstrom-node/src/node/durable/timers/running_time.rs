@@ -1,4 +1,5 @@
-//! The time for which a node has run, over all its lives. No wall clock affects it.
+//! A persistent monotonic clock: the total time for which a node has run, across restarts. No wall clock
+//! affects it.
 //!
 //! A life goes on from the time that the last one has stored. Time that was not stored is lost, so this clock is never fast.
 

@@ -1,4 +1,5 @@
-//! When the durable timers of a node and its parts are due, and which fires next.
+//! The scheduler of durable timers: computes when the timers of a node and its parts are due, and which fires
+//! next.
 //!
 //! Timers fire in *rounds*. A round has all timers that are due when it begins, and each fires at most once in it. So whatever time an
 //! event sets its timer for, it starves no other.

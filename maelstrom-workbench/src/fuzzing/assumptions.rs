@@ -6,7 +6,7 @@ use crate::{
     Value,
     base::history::{Kind, Operation, Process},
     harness::{
-        properties::{Member, Memory, Monitor, Property, Scene},
+        properties::{ClusterSnapshot, Member, Memory, Monitor, Property},
         record::Run,
         schedule::Schedule,
     },
@@ -47,8 +47,8 @@ impl Past {
         let mut monitor = Monitor::new(assumptions);
         self.memories.resize_with(assumptions.len(), Memory::default);
 
-        let scene = Scene { members: &[node], time: Some(time), runs: &[&self.run] };
-        let violation = monitor.observe_assumptions(&scene, &mut self.memories).err()?;
+        let snapshot = ClusterSnapshot { members: &[node], time: Some(time), runs: &[&self.run] };
+        let violation = monitor.observe_assumptions(&snapshot, &mut self.memories).err()?;
 
         // A run reports an assumption that panics.
         violation.assumption().cloned()

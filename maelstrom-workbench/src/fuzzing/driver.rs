@@ -17,7 +17,7 @@ use maelstrom::{
 
 use super::{
     assumptions::Past,
-    series::{STEP_TIME, Step},
+    sequence::{STEP_TIME, Step},
     writes::{self, Write},
 };
 use crate::{
@@ -76,13 +76,13 @@ pub(super) struct Driver<'s> {
     subject: &'s Subject<'s>,
     seed: u64,
     pub(super) machine: Machine,
-    life: Option<Life>,
+    incarnation: Option<Incarnation>,
     /// The replies that links follow. Without them a link has the value with which it was drawn.
     pub(super) replies: Replies,
     output: Output,
 }
 
-struct Life {
+struct Incarnation {
     node: Box<dyn SimulatedNode>,
     /// The time since the start, without waits.
     now: Duration,
@@ -141,11 +141,18 @@ impl Effects {
 impl<'s> Driver<'s> {
     /// The first step has to be a start.
     pub(super) fn stopped(subject: &'s Subject<'s>, seed: u64, machine: Machine) -> Self {
-        Self { subject, seed, machine, life: None, replies: Replies::default(), output: Output::default() }
+        Self {
+            subject,
+            seed,
+            machine,
+            incarnation: None,
+            replies: Replies::default(),
+            output: Output::default(),
+        }
     }
 
     pub(super) fn has_free_client(&self) -> bool {
-        self.life.as_ref().is_none_or(|life| life.open.len() < self.subject.clients)
+        self.incarnation.as_ref().is_none_or(|incarnation| incarnation.open.len() < self.subject.clients)
     }
 
     pub(super) fn unix_time(&self) -> Duration {
@@ -153,8 +160,8 @@ impl<'s> Driver<'s> {
     }
 
     pub(super) fn time_to_next_timer(&self) -> Option<Duration> {
-        let life = self.life.as_ref()?;
-        Some(life.node.work_deadline()?.saturating_sub(life.now))
+        let incarnation = self.incarnation.as_ref()?;
+        Some(incarnation.node.work_deadline()?.saturating_sub(incarnation.now))
     }
 
     pub(super) fn perform(&mut self, step: &Step) -> Effects {
@@ -177,7 +184,7 @@ impl<'s> Driver<'s> {
 
     fn start(&mut self, effects: &mut Effects) {
         // The old life ends first, as with a kill.
-        self.life = None;
+        self.incarnation = None;
         self.check_assumptions(effects);
 
         let Machine { disk, elapsed, starts, has_jumped, .. } = self.machine.clone();
@@ -192,7 +199,7 @@ impl<'s> Driver<'s> {
         };
 
         self.machine.starts += 1;
-        self.life = Some(Life {
+        self.incarnation = Some(Incarnation {
             node: (self.subject.start)(start, self.seed),
             now: Duration::ZERO,
             started_at: elapsed,
@@ -210,7 +217,7 @@ impl<'s> Driver<'s> {
         );
         self.turn(&NodeInput::Message(init.into()), effects);
 
-        while !self.life().is_up && self.life().now < MAX_START_TIME && effects.stop.is_none() {
+        while !self.incarnation().is_up && self.incarnation().now < MAX_START_TIME && effects.stop.is_none() {
             self.let_pass(STEP_TIME, effects);
         }
     }
@@ -223,7 +230,7 @@ impl<'s> Driver<'s> {
         let mut line = format!(r#"{{"src":"{CLIENT}","dest":{name},"body":{{"type":{kind}"#);
         if !self.subject.load.is_one_way(&call.kind) {
             _ = write!(line, r#","msg_id":{}"#, call.number);
-            self.life().open.insert(call.number, Rc::clone(call));
+            self.incarnation().open.insert(call.number, Rc::clone(call));
         }
         match request.to_string().strip_prefix('{') {
             Some(fields) if fields != "}" => line.extend([",", fields, "}"]),
@@ -237,21 +244,22 @@ impl<'s> Driver<'s> {
 
     /// Runs what is due at the end of this time.
     fn let_pass(&mut self, time: Duration, effects: &mut Effects) {
-        self.life().now += time;
+        self.incarnation().now += time;
         self.machine.elapsed += time;
 
         for _ in 0..MAX_TURNS_PER_STEP {
-            let life = self.life();
-            let is_due = life.node.deadline().is_some_and(|deadline| deadline <= life.now);
-            let input = life.inbox.pop_front().map(NodeInput::Message).or(is_due.then_some(NodeInput::Time));
+            let incarnation = self.incarnation();
+            let is_due = incarnation.node.deadline().is_some_and(|deadline| deadline <= incarnation.now);
+            let input =
+                incarnation.inbox.pop_front().map(NodeInput::Message).or(is_due.then_some(NodeInput::Time));
 
             let Some(input) = input else { return };
             self.turn(&input, effects);
         }
     }
 
-    fn life(&mut self) -> &mut Life {
-        self.life.as_mut().expect("a series begins with a start")
+    fn incarnation(&mut self) -> &mut Incarnation {
+        self.incarnation.as_mut().expect("a series begins with a start")
     }
 
     /// Gives the node one input, and judges what follows in the order of a run: the assumptions, the step, and then its replies.
@@ -277,17 +285,17 @@ impl<'s> Driver<'s> {
 
     /// As in a run, the assumptions see nothing before the end of the first start.
     fn check_assumptions(&mut self, effects: &mut Effects) {
-        let Self { subject, machine, life, .. } = self;
+        let Self { subject, machine, incarnation, .. } = self;
 
-        let has_begun = match life {
-            Some(life) => life.is_up || machine.starts > 1,
+        let has_begun = match incarnation {
+            Some(incarnation) => incarnation.is_up || machine.starts > 1,
             None => machine.starts > 0,
         };
         if !has_begun || effects.stop.is_some() {
             return;
         }
 
-        let condition = Condition::of(life.as_ref().map(|life| &*life.node));
+        let condition = Condition::of(incarnation.as_ref().map(|incarnation| &*incarnation.node));
         let node = Member { name: subject.name, version: 0, condition, storage: &machine.disk };
         effects.stop =
             machine.past.observe(&subject.assumptions, node, machine.elapsed).map(Stop::Assumption);
@@ -305,10 +313,10 @@ impl<'s> Driver<'s> {
 
     /// Lets the node make a step, and stores its writes.
     fn give(&mut self, input: &NodeInput, effects: &mut Effects) {
-        let Self { subject, machine, life, output, .. } = self;
-        let life = life.as_mut().expect("a series begins with a start");
-        life.node.give(life.now, input).expect("an engine takes any input");
-        life.node.take_output(output);
+        let Self { subject, machine, incarnation, output, .. } = self;
+        let incarnation = incarnation.as_mut().expect("a series begins with a start");
+        incarnation.node.give(incarnation.now, input).expect("an engine takes any input");
+        incarnation.node.take_output(output);
 
         for notice in Notice::in_output(output).drain(..) {
             if let Notice::Timer(event, change @ TimerChange::Succeeded) = notice {
@@ -317,7 +325,7 @@ impl<'s> Driver<'s> {
         }
 
         let clocks = writes::Clocks {
-            running: life.running_at_start + machine.elapsed.saturating_sub(life.started_at),
+            running: incarnation.running_at_start + machine.elapsed.saturating_sub(incarnation.started_at),
             unix: SIMULATED_EPOCH + machine.elapsed,
         };
         writes::add(&output.writes, &machine.disk, clocks, &mut effects.writes);
@@ -325,20 +333,20 @@ impl<'s> Driver<'s> {
     }
 
     fn take_messages(&mut self, effects: &mut Effects) {
-        let Self { subject, life, output, .. } = self;
-        let life = life.as_mut().expect("a series begins with a start");
+        let Self { subject, incarnation, output, .. } = self;
+        let incarnation = incarnation.as_mut().expect("a series begins with a start");
 
         for (receiver, line) in output.messages() {
             match &**receiver {
-                "c0" | CLIENT => life.take_reply(line, subject.name, effects),
-                own if own == subject.name => life.inbox.push_back(line.into()),
+                "c0" | CLIENT => incarnation.take_reply(line, subject.name, effects),
+                own if own == subject.name => incarnation.inbox.push_back(line.into()),
                 other => _ = effects.stop.get_or_insert(Stop::Message(other.to_owned())),
             }
         }
     }
 }
 
-impl Life {
+impl Incarnation {
     fn take_reply(&mut self, line: &str, name: &str, effects: &mut Effects) {
         let Ok(Value::Object(mut message)) = line.parse() else { return };
         let body = message.remove("body").unwrap_or_default();

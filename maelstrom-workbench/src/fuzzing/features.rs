@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{driver::Effects, series::Step, writes::Write};
+use super::{driver::Effects, sequence::Step, writes::Write};
 use crate::{
     Value,
     base::random::hash,

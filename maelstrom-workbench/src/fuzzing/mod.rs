@@ -4,7 +4,7 @@
 //!
 //! Independent runs seldom get through a long series of calls twice. So for each [feature](features) this search keeps the cheapest
 //! known way there, as a copy of the disk and of the load's memory. To go on from such a *checkpoint* is a restart, which the test
-//! allows. Therefore each way is a legal [`series`] from an empty disk, whatever the node keeps in volatile fields.
+//! allows. Therefore each way is a legal [`sequence`] from an empty disk, whatever the node keeps in volatile fields.
 //!
 //! Features are shapes of replies and writes, such as another variant or a list that is no longer empty. They tell the branches of a
 //! handler apart well enough, whereas code coverage would need compiler flags in the user's build.
@@ -18,7 +18,7 @@ mod assumptions;
 mod driver;
 mod features;
 mod golden;
-mod series;
+mod sequence;
 mod writes;
 
 use std::{collections::BTreeMap, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
@@ -28,12 +28,12 @@ use maelstrom::driver_api::Fact;
 use self::{
     driver::{Driver, Effects, Machine},
     features::{Feature, Observer},
-    series::Step,
+    sequence::Step,
 };
 pub(crate) use self::{
     driver::{Stop, Subject},
-    golden::RecordFile,
-    series::FailingSeries,
+    golden::GoldenFile,
+    sequence::FailingSequence,
 };
 use crate::{
     base::random::{Stream, Streams},
@@ -61,7 +61,7 @@ const STEPS_PER_RESTART: u64 = 60;
 const LONGEST_WAIT: Duration = Duration::from_secs(3 * 365 * 86_400);
 const LAST_WAIT: Duration = Duration::from_secs(50 * 365 * 86_400);
 
-pub(crate) struct GuidedSearch<'s> {
+pub(crate) struct Fuzzer<'s> {
     subject: &'s Subject<'s>,
     seed: u64,
     random: Stream,
@@ -73,7 +73,7 @@ pub(crate) struct GuidedSearch<'s> {
 
 /// Why a search has ended before its last step.
 pub(crate) enum Interruption {
-    Failure(FailingSeries),
+    Failure(FailingSequence),
     /// The node has sent a message to this service, which only a simulated run has.
     Message(String),
 }
@@ -94,11 +94,11 @@ struct Checkpoint {
     machine: Machine,
     calls: DerivedCalls,
     observer: Observer,
-    series: Vec<Step>,
+    sequence: Vec<Step>,
     cost: usize,
 }
 
-impl<'s> GuidedSearch<'s> {
+impl<'s> Fuzzer<'s> {
     pub(crate) fn new(subject: &'s Subject<'s>, seed: u64) -> Self {
         let random = Streams::new(seed).stream("guided");
         Self { subject, seed, random, groups: BTreeMap::new(), steps: 0, early_ends: EarlyEnds::default() }
@@ -190,13 +190,13 @@ impl<'s> GuidedSearch<'s> {
     ) -> Result<ControlFlow<()>, Interruption> {
         self.steps += 1;
         let mut effects = driver.perform(&step);
-        here.series.push(step.clone());
+        here.sequence.push(step.clone());
 
         match effects.stop.take() {
             Some(Stop::Message(receiver)) => return Err(Interruption::Message(receiver)),
             Some(Stop::Failure { kind, text }) => {
-                let steps = std::mem::take(&mut here.series);
-                return Err(Interruption::Failure(FailingSeries { steps, seed: self.seed, kind, text }));
+                let steps = std::mem::take(&mut here.sequence);
+                return Err(Interruption::Failure(FailingSequence { steps, seed: self.seed, kind, text }));
             }
             Some(Stop::Assumption(name)) => {
                 self.early_ends.add(&name);
@@ -206,7 +206,7 @@ impl<'s> GuidedSearch<'s> {
         }
 
         // Every series begins with the same start, however much data the node creates in it.
-        let is_first = here.series.len() == 1;
+        let is_first = here.sequence.len() == 1;
         here.cost += if is_first { effects.cost().min(1) } else { effects.cost() };
 
         for reply in &effects.replies {
@@ -215,7 +215,7 @@ impl<'s> GuidedSearch<'s> {
         self.add_outcomes(&step, &effects, outcomes);
 
         let features = here.observer.features(&step, &effects, &self.subject.load);
-        if here.series.len() <= MAX_STEPS && here.cost <= MAX_COST {
+        if here.sequence.len() <= MAX_STEPS && here.cost <= MAX_COST {
             self.keep(&step, &features, !effects.writes.is_empty(), here.cost, &|| Checkpoint {
                 machine: driver.machine.clone(),
                 ..here.clone()
@@ -296,7 +296,7 @@ impl Checkpoint {
             machine: Machine::default(),
             calls: DerivedCalls::new(Arc::clone(&subject.load)),
             observer: Observer::default(),
-            series: Vec::new(),
+            sequence: Vec::new(),
             cost: 0,
         }
     }

@@ -44,7 +44,7 @@ pub(crate) type CreateEngine<'t> = Box<dyn Fn(NodeStart, Rc<Cell<usize>>) -> Any
 
 pub(crate) struct RestartedCopies<'t> {
     create: CreateEngine<'t>,
-    pub(crate) lives: Vec<NodePast>,
+    pub(crate) incarnations: Vec<NodePast>,
     has_compared_replies: Cell<bool>,
     has_compared_data: Cell<bool>,
 }
@@ -68,7 +68,7 @@ impl<'t> RestartedCopies<'t> {
     pub(crate) fn new(create: CreateEngine<'t>) -> Self {
         Self {
             create,
-            lives: Vec::new(),
+            incarnations: Vec::new(),
             has_compared_replies: Cell::new(false),
             has_compared_data: Cell::new(false),
         }
@@ -76,7 +76,7 @@ impl<'t> RestartedCopies<'t> {
 
     /// Returns a warning for each comparison that it could never make.
     pub(crate) fn check(&self) -> Result<Vec<Diagnostic>, Mismatch> {
-        self.lives.iter().try_for_each(|life| self.check_life(life))?;
+        self.incarnations.iter().try_for_each(|incarnation| self.check_incarnation(incarnation))?;
 
         let comparisons = [("reply", &self.has_compared_replies), ("data", &self.has_compared_data)];
         let missing = comparisons.into_iter().filter(|(_, is_made)| !is_made.get());
@@ -89,14 +89,14 @@ impl<'t> RestartedCopies<'t> {
         Ok(missing.map(warning).collect())
     }
 
-    fn check_life(&self, life: &NodePast) -> Result<(), Mismatch> {
-        let Some(last) = life.inputs.iter().rposition(|(_, input)| of_client(input).is_some()) else {
+    fn check_incarnation(&self, incarnation: &NodePast) -> Result<(), Mismatch> {
+        let Some(last) = incarnation.inputs.iter().rposition(|(_, input)| of_client(input).is_some()) else {
             return Ok(());
         };
-        let mut node = self.instance(life);
+        let mut node = self.instance(incarnation);
         let mut open = BTreeSet::new();
 
-        for (index, (now, input)) in life.inputs.iter().enumerate() {
+        for (index, (now, input)) in incarnation.inputs.iter().enumerate() {
             let request = of_client(input)
                 .and_then(|(line, message)| Some((line, (message.src, message.body.msg_id?))));
             let point = if request.is_some() && open.is_empty() { node.engine.restart_point() } else { None };
@@ -110,7 +110,7 @@ impl<'t> RestartedCopies<'t> {
 
             if let (Some((line, id)), Some(point)) = (request, point)
                 && let Some(reply) = replies.get(&id).filter(|_| node.has_handled())
-                && let Some(copy) = self.copy(life, &node, point)?
+                && let Some(copy) = self.copy(incarnation, &node, point)?
             {
                 self.compare_replies(copy, line, &id, reply)?;
             }
@@ -119,30 +119,33 @@ impl<'t> RestartedCopies<'t> {
                 && open.is_empty()
                 && let Some(point) = node.engine.restart_point()
             {
-                return self.copy(life, &node, point)?.map_or(Ok(()), |copy| self.compare_data(node, copy));
+                return self
+                    .copy(incarnation, &node, point)?
+                    .map_or(Ok(()), |copy| self.compare_data(node, copy));
             }
         }
         Ok(())
     }
 
-    fn instance(&self, life: &NodePast) -> Instance {
+    fn instance(&self, incarnation: &NodePast) -> Instance {
         let handlers = Rc::default();
-        Instance { engine: (self.create)(life.start.clone(), Rc::clone(&handlers)), handlers }
+        Instance { engine: (self.create)(incarnation.start.clone(), Rc::clone(&handlers)), handlers }
     }
 
     /// Returns `None` if the copy has work left after its start.
     fn copy(
         &self,
-        life: &NodePast,
+        incarnation: &NodePast,
         node: &Instance,
         point: RestartPoint,
     ) -> Result<Option<Instance>, Mismatch> {
-        let Some((_, NodeInput::Message(init))) = life.inputs.iter().find(|(_, input)| input.is_init())
+        let Some((_, NodeInput::Message(init))) =
+            incarnation.inputs.iter().find(|(_, input)| input.is_init())
         else {
             unreachable!("a node that runs has had its `init`")
         };
 
-        let mut copy = self.instance(life);
+        let mut copy = self.instance(incarnation);
         copy.engine.start_as_copy(&node.engine, point, init);
         copy.take_replies();
         copy.handlers.set(0);

@@ -228,14 +228,15 @@ impl TestDefinition {
     }
 
     /// Completes a run's list of what no longer fits in the test's saved schedule.
-    pub(super) fn report_misfits(&self, run: &mut Run) {
-        let is_misfit = |note: &mut Diagnostic| note.kind == DiagnosticKind::OutdatedSchedule;
-        let of_links: Vec<String> = run.remarks.extract_if(.., is_misfit).map(|it| it.text).collect();
+    pub(super) fn report_mismatches(&self, run: &mut Run) {
+        let is_mismatch = |note: &mut Diagnostic| note.kind == DiagnosticKind::OutdatedSchedule;
+        let of_links: Vec<String> = run.remarks.extract_if(.., is_mismatch).map(|it| it.text).collect();
         let (Some(load), Some(schedule)) = (self.derived_load(), &self.config.schedule) else { return };
 
-        for misfit in load.misfits(schedule).into_iter().chain(of_links) {
-            let text =
-                format!("the schedule no longer fits the node: {misfit}. Edit the schedule, or search again");
+        for mismatch in load.mismatches(schedule).into_iter().chain(of_links) {
+            let text = format!(
+                "the schedule no longer fits the node: {mismatch}. Edit the schedule, or search again"
+            );
             run.warn([Diagnostic::new(DiagnosticKind::OutdatedSchedule, text)]);
         }
     }

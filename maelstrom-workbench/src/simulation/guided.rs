@@ -11,7 +11,7 @@ use super::{
     runner::engine,
 };
 use crate::{
-    fuzzing::{FailingSeries, GuidedSearch, Interruption, Subject},
+    fuzzing::{FailingSequence, Fuzzer, Interruption, Subject},
     harness::{
         derived::Outcomes,
         detectors::durable_timers::TimerFindings,
@@ -69,7 +69,7 @@ impl TestDefinition {
         timers.add_run(run);
 
         let report = self.with_subject(evidence.as_ref(), &handlers, |subject| {
-            let mut search = GuidedSearch::new(subject, self.seeds.start);
+            let mut search = Fuzzer::new(subject, self.seeds.start);
             let result = search.run(self.guided_steps(searched.runs), is_late, outcomes);
 
             searched.coverage.guided_steps = Some(search.steps());
@@ -143,7 +143,7 @@ impl TestDefinition {
     /// Replays a failing series as an ordinary run, from an empty disk. Returns its report if the node fails there too.
     pub(super) fn report_of(
         &self,
-        failing: &FailingSeries,
+        failing: &FailingSequence,
         subject: &Subject<'_>,
         searched: Searched,
     ) -> Option<Report> {

@@ -7,7 +7,7 @@ use maelstrom::Node;
 use super::{
     Operations, Simulation, TestDefinition,
     derived::reader_of,
-    node_states::{DeclaredRule, Sight},
+    node_states::{DeclaredRule, Visibility},
     roles::{NodeType, Role, short_type_name},
 };
 use crate::{
@@ -157,7 +157,7 @@ impl TestDefinition {
     pub(super) fn check_properties_see_all_versions(&self) {
         let versions = &self.roles.own().versions;
         let other = versions.iter().find(|version| version.id != versions[0].id);
-        let blind = self.properties.iter().find(|property| property.sight == Sight::OwnType);
+        let blind = self.properties.iter().find(|property| property.visibility == Visibility::OwnType);
 
         if let (Some(other), Some(blind)) = (other, blind) {
             let methods = match blind.rule {

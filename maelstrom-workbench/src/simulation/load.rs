@@ -35,7 +35,7 @@ const UNSET_TIMEOUT: Duration = Duration::new(u64::MAX, 0);
 /// The conversion panics if the call has an [`idempotency_key`](Call::idempotency_key): use [`at_most_once`](Call::at_most_once).
 pub struct AnyCall {
     pub(super) reply: Pin<Box<dyn Future<Output = ()>>>,
-    patience: Patience,
+    call_options: Patience,
 }
 
 impl<T: 'static, S: Shape<T> + Unpin + 'static, E: From<Error> + 'static> From<Call<T, S, E>> for AnyCall {
@@ -47,10 +47,10 @@ impl<T: 'static, S: Shape<T> + Unpin + 'static, E: From<Error> + 'static> From<C
             "a load makes its own keys: replace `idempotency_key` with `at_most_once`, or make this call in a scenario"
         );
 
-        let mut patience = Patience::of(&call).unwrap_or_default();
-        patience.timeout = patience.timeout.map(|timeout| timeout.min(MAX_WAIT));
+        let mut call_options = Patience::of(&call).unwrap_or_default();
+        call_options.timeout = call_options.timeout.map(|timeout| timeout.min(MAX_WAIT));
 
-        Self { reply: Box::pin(async { drop(call.await) }), patience }
+        Self { reply: Box::pin(async { drop(call.await) }), call_options }
     }
 }
 
@@ -96,7 +96,7 @@ pub(super) fn drawing(draw: Draw) -> impl FnMut(&mut Stream) -> VecDeque<Op> {
     let mut output = Output::default();
 
     move |random| {
-        let AnyCall { mut reply, patience } = draw(&ctx, node.clone(), random);
+        let AnyCall { mut reply, call_options } = draw(&ctx, node.clone(), random);
         // The first poll writes the request.
         let _ = Participant::poll(reply.as_mut());
         engine.take_output(&mut output);
@@ -104,7 +104,7 @@ pub(super) fn drawing(draw: Draw) -> impl FnMut(&mut Stream) -> VecDeque<Op> {
         let operation = |(_, line)| {
             let body = body_of(line).expect("an engine writes messages");
             let sending =
-                if body.get("msg_id").is_some() { Sending::Call(patience) } else { Sending::OneWay };
+                if body.get("msg_id").is_some() { Sending::Call(call_options) } else { Sending::OneWay };
             sending.attach(op_of_call(body))
         };
         output.messages().map(operation).collect()

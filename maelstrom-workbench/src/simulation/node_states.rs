@@ -9,7 +9,7 @@ use std::{
 use maelstrom::Node;
 
 use super::{ClusterView, names::Lookups, roles::Roles};
-use crate::harness::properties::{Memory, Property, Replicas, Rule, Scene, When};
+use crate::harness::properties::{ClusterSnapshot, Memory, Property, Replicas, Rule, When};
 
 /// The states of all nodes that are up, of whatever type: see [`always_across`](crate::Simulation::always_across).
 #[derive(Clone, Copy)]
@@ -21,7 +21,7 @@ pub(super) struct DeclaredProperty {
     pub(super) when: When,
     pub(super) name: Arc<str>,
     pub(super) rule: DeclaredRule,
-    pub(super) sight: Sight,
+    pub(super) visibility: Visibility,
     pub(super) remembers: Arc<AtomicBool>,
 }
 
@@ -36,7 +36,7 @@ pub(super) enum DeclaredRule {
 
 /// How much a property sees.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Sight {
+pub(super) enum Visibility {
     /// The states of the nodes of the test's own type.
     OwnType,
     AllTypes,
@@ -61,9 +61,9 @@ impl DeclaredProperty {
             roles.iter().flat_map(|role| &role.versions).map(|version| version.id).collect();
         let lookups = Arc::clone(lookups);
         let rule = match self.rule.clone() {
-            DeclaredRule::Holds(holds) => Rule::Holds(Arc::new(in_scene(holds, types, lookups))),
+            DeclaredRule::Holds(holds) => Rule::Holds(Arc::new(of_snapshot(holds, types, lookups))),
             DeclaredRule::Converges(replicas) => {
-                Rule::Converges(Arc::new(in_scene(replicas, types, lookups)))
+                Rule::Converges(Arc::new(of_snapshot(replicas, types, lookups)))
             }
         };
 
@@ -71,7 +71,7 @@ impl DeclaredProperty {
             when: self.when,
             name: Arc::clone(&self.name),
             rule,
-            sees_cluster: self.sight == Sight::Cluster,
+            sees_cluster: self.visibility == Visibility::Cluster,
             remembers: Arc::clone(&self.remembers),
         }
     }
@@ -84,10 +84,10 @@ impl fmt::Debug for NodeStates<'_> {
     }
 }
 
-fn in_scene<T>(
+fn of_snapshot<T>(
     of_cluster: OfCluster<T>,
     types: Vec<TypeId>,
     lookups: Arc<Lookups>,
-) -> impl Fn(&Scene<'_>, &Memory) -> T {
-    move |scene, memory| of_cluster(ClusterView { scene, memory, types: &types, lookups: &lookups })
+) -> impl Fn(&ClusterSnapshot<'_>, &Memory) -> T {
+    move |snapshot, memory| of_cluster(ClusterView { snapshot, memory, types: &types, lookups: &lookups })
 }

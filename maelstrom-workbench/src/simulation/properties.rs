@@ -6,7 +6,7 @@ use maelstrom::Node;
 
 use super::{
     ClusterView, NodeStates, Simulation, TestDefinition,
-    node_states::{DeclaredProperty, DeclaredRule, Sight},
+    node_states::{DeclaredProperty, DeclaredRule, Visibility},
 };
 use crate::harness::properties::{Property, When};
 
@@ -38,7 +38,9 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[doc(alias = "invariant")]
     pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
-        self.property(When::Always, Sight::OwnType, name, move |cluster| holds(&NodeStates(cluster).of()))
+        self.property(When::Always, Visibility::OwnType, name, move |cluster| {
+            holds(&NodeStates(cluster).of())
+        })
     }
 
     /// Adds a liveness property. It has to hold at the end of each run, when faults have ended and the cluster
@@ -46,7 +48,9 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[doc(alias = "liveness")]
     pub fn eventually(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
-        self.property(When::Eventually, Sight::OwnType, name, move |cluster| holds(&NodeStates(cluster).of()))
+        self.property(When::Eventually, Visibility::OwnType, name, move |cluster| {
+            holds(&NodeStates(cluster).of())
+        })
     }
 
     /// Adds a reachability property. It has to hold after some step of at least one run, which shows that the
@@ -64,7 +68,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Always, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+        self.property(When::Always, Visibility::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
     }
 
     /// Like [`eventually`](Self::eventually), over nodes of any type.
@@ -74,7 +78,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Eventually, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+        self.property(When::Eventually, Visibility::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
     }
 
     /// Like [`sometimes`](Self::sometimes), over nodes of any type.
@@ -84,7 +88,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Sometimes, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+        self.property(When::Sometimes, Visibility::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
     }
 
     /// Like [`always`](Self::always), over the [whole cluster](ClusterView): also nodes that are down or starting, their
@@ -107,7 +111,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Always, Sight::Cluster, name, holds)
+        self.property(When::Always, Visibility::Cluster, name, holds)
     }
 
     /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It has to hold only at the end. If it uses its
@@ -118,7 +122,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Eventually, Sight::Cluster, name, holds)
+        self.property(When::Eventually, Visibility::Cluster, name, holds)
     }
 
     /// Like [`sometimes`](Self::sometimes), over the [whole cluster](ClusterView).
@@ -128,7 +132,7 @@ impl<N: Node> Simulation<N> {
         name: &str,
         holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.property(When::Sometimes, Sight::Cluster, name, holds)
+        self.property(When::Sometimes, Visibility::Cluster, name, holds)
     }
 
     /// Declares what the design assumes, such as that at most one replica is recovering. A run or a trace ends at the first moment
@@ -155,13 +159,13 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[doc(alias("constraint", "precondition"))]
     pub fn assume(self, name: &str, holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static) -> Self {
-        self.property(When::Assumed, Sight::Cluster, name, holds)
+        self.property(When::Assumed, Visibility::Cluster, name, holds)
     }
 
     fn property(
         mut self,
         when: When,
-        sight: Sight,
+        visibility: Visibility,
         name: &str,
         holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
@@ -171,7 +175,7 @@ impl<N: Node> Simulation<N> {
             when,
             name: name.into(),
             rule,
-            sight,
+            visibility,
             remembers: Arc::default(),
         });
         self

@@ -6,7 +6,7 @@ use maelstrom::Node;
 
 use super::{
     ClusterView, MAX_WAIT, NodeView, Simulation,
-    node_states::{DeclaredProperty, DeclaredRule, Sight},
+    node_states::{DeclaredProperty, DeclaredRule, Visibility},
 };
 use crate::harness::properties::{Replicas, When};
 
@@ -33,7 +33,7 @@ impl<N: Node> Simulation<N> {
         self,
         replica: impl Fn(&N) -> T + Send + Sync + 'static,
     ) -> Self {
-        self.convergence(Sight::OwnType, move |node| node.state().map(&replica))
+        self.convergence(Visibility::OwnType, move |node| node.state().map(&replica))
     }
 
     /// Like [`converges`](Self::converges), over members of any role and version. Those for which `replica` returns `None`
@@ -55,7 +55,7 @@ impl<N: Node> Simulation<N> {
         self,
         replica: impl Fn(NodeView<'_>) -> Option<T> + Send + Sync + 'static,
     ) -> Self {
-        self.convergence(Sight::AllTypes, replica)
+        self.convergence(Visibility::AllTypes, replica)
     }
 
     /// Adds the property that traffic stops: later than `within` after the last operation and fault, no node sends a message
@@ -90,7 +90,7 @@ impl<N: Node> Simulation<N> {
 
     fn convergence<T: Debug + PartialEq + 'static>(
         mut self,
-        sight: Sight,
+        visibility: Visibility,
         replica: impl Fn(NodeView<'_>) -> Option<T> + Send + Sync + 'static,
     ) -> Self {
         let replicas = move |cluster: ClusterView<'_>| {
@@ -109,7 +109,7 @@ impl<N: Node> Simulation<N> {
             when: When::Eventually,
             name,
             rule,
-            sight,
+            visibility,
             remembers: Arc::default(),
         });
         self

@@ -18,7 +18,7 @@ use crate::{
         input::read_regular,
         terminal::{harmless, warn_visibly},
     },
-    fuzzing::{GuidedSearch, Interruption, RecordFile, Subject},
+    fuzzing::{Fuzzer, GoldenFile, Interruption, Subject},
     harness::derived::Outcomes,
     timed::search::Coverage,
 };
@@ -133,7 +133,7 @@ impl TestDefinition {
     /// Accepts what the node does in the file's series, and searches for series of the handlers that have no success there, or have lost calls.
     fn record(
         &self,
-        file: &mut RecordFile,
+        file: &mut GoldenFile,
         subject: &Subject<'_>,
         warnings: &mut Vec<String>,
     ) -> Result<(), Refusal> {
@@ -147,9 +147,9 @@ impl TestDefinition {
             return Ok(());
         }
 
-        let mut search = GuidedSearch::new(subject, self.seeds.start);
+        let mut search = Fuzzer::new(subject, self.seeds.start);
         match search.run(self.guided_steps(RUNS), &|| false, &mut Outcomes::default()) {
-            Ok(()) => warnings.extend(file.add_series(subject, &search, &handlers)),
+            Ok(()) => warnings.extend(file.add_sequences(subject, &search, &handlers)),
             Err(Interruption::Message(receiver)) => {
                 return Err(Refusal::Text(format!(
                     "the node sends a message to {receiver}, and a record is of a single node"
@@ -193,7 +193,7 @@ fn is_recording() -> bool {
 
 /// A file that can't be read is never replaced, since its calls may be the work of a person.
 #[track_caller]
-fn read(path: &Path, records: bool) -> RecordFile {
+fn read(path: &Path, records: bool) -> GoldenFile {
     let advice =
         format!("run the test with `{VARIABLE}=1` to record it, and then review and commit the file");
 
@@ -207,8 +207,8 @@ fn read(path: &Path, records: bool) -> RecordFile {
         Err(error) => panic!("the record can't be read: {error}"),
     };
 
-    match RecordFile::parse(&text) {
-        Ok(_) if records && text.trim().is_empty() => RecordFile::default(),
+    match GoldenFile::parse(&text) {
+        Ok(_) if records && text.trim().is_empty() => GoldenFile::default(),
         Ok(file) if records || !file.is_empty() => file,
         Ok(_) => panic!("the record {} has no calls: {advice}", path.display()),
         Err(error) => panic!("the record {} can't be read: {}", path.display(), harmless(&error.to_string())),

@@ -12,7 +12,7 @@ use crate::{
         nemesis::Fault,
         record::{DiagnosticKind, Run},
         schedule::{Schedule, Scheduled, Step},
-        tolerance::{Strain, Tolerance},
+        tolerance::{FaultIntensity, Tolerance},
     },
     timed::{config::ClusterOptions, control::ControlRuns},
 };
@@ -24,7 +24,7 @@ pub(crate) struct Scope {
     tolerance: Tolerance,
     layout: Layout,
     original: Schedule,
-    strain: Strain,
+    intensity: FaultIntensity,
     /// Properties, scenarios and setups count nodes, and name them.
     pub(super) keeps_nodes: bool,
     /// Whether the failure is that something has not happened, for which an upgrade, a join or a final jump may be due.
@@ -55,7 +55,7 @@ impl Scope {
             tolerance: config.tolerance(),
             layout: config.layout.clone(),
             original: original.schedule.clone(),
-            strain: Strain::of(&as_played(&original.schedule, original), &config.layout),
+            intensity: FaultIntensity::of(&as_played(&original.schedule, original), &config.layout),
             keeps_nodes: config.has_scripts()
                 || original.check_results.iter().any(|(_, it)| Cause::NoReply.explains(it))
                 || kinds.any(is_of_property),
@@ -75,7 +75,7 @@ impl Scope {
             tolerance: self.tolerance.clone(),
             layout: self.layout.clone(),
             original: run.schedule.clone(),
-            strain: Strain::of(&as_played(&run.schedule, run), &self.layout),
+            intensity: FaultIntensity::of(&as_played(&run.schedule, run), &self.layout),
             ..*self
         }
     }
@@ -93,7 +93,7 @@ impl Scope {
         has_nodes
             && has_changes
             && has_load
-            && Strain::of(smaller, &self.layout).is_within(&self.tolerance, &self.strain)
+            && FaultIntensity::of(smaller, &self.layout).is_within(&self.tolerance, &self.intensity)
     }
 
     /// Whether it still has a schedule whose `run` is known. A fault without an end has lasted as long as the main phase.

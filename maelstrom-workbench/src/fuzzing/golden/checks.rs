@@ -10,7 +10,7 @@ use std::{
 
 use super::{
     choice::SEED,
-    file::Series,
+    file::CallSequence,
     omissions::{Omission, Omissions},
     probes::{OwnValues, as_sent},
     twins::{leaves, next_number},
@@ -19,9 +19,9 @@ use crate::{
     Value,
     base::random::hash,
     fuzzing::{
-        GuidedSearch, Stop, Subject,
+        Fuzzer, Stop, Subject,
         driver::Effects,
-        series::{Step, replay},
+        sequence::{Step, replay},
     },
     harness::derived::{
         calls::Call,
@@ -56,19 +56,19 @@ pub(super) struct Probe {
 /// Returns the handlers that take `&self`, and the others that reply with a value but never write.
 pub(super) fn reads_of<'s>(
     subject: &'s Subject<'_>,
-    search: &GuidedSearch<'_>,
-    all: &[Series],
+    search: &Fuzzer<'_>,
+    all: &[CallSequence],
 ) -> Vec<Read<'s>> {
     let mut writers = BTreeSet::new();
     let mut examples: BTreeMap<&str, Vec<Value>> = BTreeMap::new();
 
     for entry in search.entries() {
-        if let (true, Some(Step::Call(call))) = (entry.has_written, entry.cheapest.series.last()) {
+        if let (true, Some(Step::Call(call))) = (entry.has_written, entry.cheapest.sequence.last()) {
             writers.insert(&call.kind);
         }
     }
-    for series in all {
-        for (step, effects) in series.steps.iter().zip(replay(subject, SEED, &series.steps)) {
+    for sequence in all {
+        for (step, effects) in sequence.steps.iter().zip(replay(subject, SEED, &sequence.steps)) {
             if let (Step::Call(call), false) = (step, effects.has_error()) {
                 examples.entry(&call.kind).or_default().push(links::escaped(effects.request));
             }

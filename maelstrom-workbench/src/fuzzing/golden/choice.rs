@@ -14,7 +14,7 @@ use std::{
 };
 
 use super::{
-    file::{RecordFile, Series},
+    file::{CallSequence, GoldenFile},
     notation::placeholder,
     omissions::{Omission, Omissions},
     rendering::Renderings,
@@ -22,9 +22,9 @@ use super::{
 use crate::{
     Value,
     fuzzing::{
-        GuidedSearch, Subject,
+        Fuzzer, Subject,
         features::{Feature, Observer},
-        series::{Step, replay, shrink},
+        sequence::{Step, replay, shrink},
     },
     harness::{
         derived::{Replies, calls::Call, links},
@@ -52,18 +52,18 @@ pub(super) enum Numbers {
 }
 
 struct Chosen {
-    series: Series,
+    sequence: CallSequence,
     features: BTreeSet<Feature>,
 }
 
 /// Returns the series to add to the `known` ones. Each calls one of the `handlers`.
 pub(super) fn choose(
     subject: &Subject<'_>,
-    search: &GuidedSearch<'_>,
-    known: &[Series],
+    search: &Fuzzer<'_>,
+    known: &[CallSequence],
     handlers: &BTreeSet<String>,
     omissions: &mut Omissions,
-) -> Vec<Series> {
+) -> Vec<CallSequence> {
     let is_wanted = |steps: &[Step]| {
         steps.iter().any(|it| matches!(it, Step::Call(call) if handlers.contains(&call.kind)))
     };
@@ -77,7 +77,7 @@ pub(super) fn choose(
     let mut chosen: Vec<Chosen> = Vec::new();
     let mut left_out = Vec::new();
     for entry in entries {
-        let (feature, way) = (entry.feature, &entry.cheapest.series);
+        let (feature, way) = (entry.feature, &entry.cheapest.sequence);
         let is_shown = of_known.contains(&feature) || chosen.iter().any(|it| it.features.contains(&feature));
         if is_shown || !is_wanted(way) {
             continue;
@@ -86,7 +86,7 @@ pub(super) fn choose(
         let Some(steps) = shortest(subject, way, feature).filter(|steps| is_wanted(steps)) else { continue };
         if entry.has_written || !join(subject, &mut chosen, &steps, feature) {
             match Chosen::new(subject, &steps) {
-                Ok(series) => chosen.extend(series.features.contains(&feature).then_some(series)),
+                Ok(sequence) => chosen.extend(sequence.features.contains(&feature).then_some(sequence)),
                 Err(omission) => left_out.push((feature, omission)),
             }
         }
@@ -97,20 +97,21 @@ pub(super) fn choose(
 
     // A later series may show all that an earlier one does.
     for index in (0..chosen.len()).rev() {
-        let series = chosen.remove(index);
+        let sequence = chosen.remove(index);
         let is_shown =
             |it: &Feature| of_known.contains(it) || chosen.iter().any(|other| other.features.contains(it));
 
-        if !series.features.iter().all(is_shown) {
-            chosen.insert(index, series);
+        if !sequence.features.iter().all(is_shown) {
+            chosen.insert(index, sequence);
         }
     }
 
-    let mut all: Vec<Series> = chosen.into_iter().map(|chosen| chosen.series).collect();
+    let mut all: Vec<CallSequence> = chosen.into_iter().map(|chosen| chosen.sequence).collect();
     if subject.has_jumps {
         let successes: Vec<&[Step]> =
             handlers.iter().filter_map(|kind| shortest_success(subject, &all, kind)).collect();
-        let timed: Vec<Series> = successes.iter().flat_map(|steps| after_waits(subject, steps)).collect();
+        let timed: Vec<CallSequence> =
+            successes.iter().flat_map(|steps| after_waits(subject, steps)).collect();
 
         all.extend(timed);
     }
@@ -118,15 +119,15 @@ pub(super) fn choose(
 }
 
 /// Returns the shortest beginning of a series that ends with a handler's success, if possible with one that writes.
-fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [Series], kind: &str) -> Option<&'s [Step]> {
+fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [CallSequence], kind: &str) -> Option<&'s [Step]> {
     let mut successes = Vec::new();
 
-    for series in all {
-        for (index, effects) in replay(subject, SEED, &series.steps).iter().enumerate() {
-            let is_of_handler = matches!(&series.steps[index], Step::Call(call) if call.kind == kind);
+    for sequence in all {
+        for (index, effects) in replay(subject, SEED, &sequence.steps).iter().enumerate() {
+            let is_of_handler = matches!(&sequence.steps[index], Step::Call(call) if call.kind == kind);
 
             if is_of_handler && !effects.has_error() {
-                successes.push((effects.writes.is_empty(), &series.steps[..=index]));
+                successes.push((effects.writes.is_empty(), &sequence.steps[..=index]));
             }
         }
     }
@@ -136,17 +137,17 @@ fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [Series], kind: &str) ->
 }
 
 /// Returns these steps with a wait before their last call, for each wait that changes the call's reply or its writes.
-fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
+fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<CallSequence> {
     let Ok(without_wait) = Chosen::new(subject, steps) else { return Vec::new() };
-    let mut shown = vec![without_wait.series];
+    let mut shown = vec![without_wait.sequence];
 
     for seconds in WAITS_BEFORE_CALL_S {
         let mut steps = steps.to_vec();
         steps.insert(steps.len() - 1, Step::Wait(Duration::from_secs(seconds)));
 
-        let Ok(Chosen { series, .. }) = Chosen::new(subject, &steps) else { continue };
-        if shown.iter().all(|other| other.blocks.last() != series.blocks.last()) {
-            shown.push(series);
+        let Ok(Chosen { sequence, .. }) = Chosen::new(subject, &steps) else { continue };
+        if shown.iter().all(|other| other.blocks.last() != sequence.blocks.last()) {
+            shown.push(sequence);
         }
     }
     shown.split_off(1)
@@ -154,14 +155,15 @@ fn after_waits(subject: &Subject<'_>, steps: &[Step]) -> Vec<Series> {
 
 impl Chosen {
     fn new(subject: &Subject<'_>, steps: &[Step]) -> Result<Self, Omission> {
-        let series = Series::of(subject, tidied(subject, steps, Numbers::New).ok_or(Omission::Unfit)?)?;
-        let features = features(subject, SEED, &series.steps).into_iter().flatten().collect();
+        let sequence =
+            CallSequence::of(subject, tidied(subject, steps, Numbers::New).ok_or(Omission::Unfit)?)?;
+        let features = features(subject, SEED, &sequence.steps).into_iter().flatten().collect();
 
-        Ok(Self { series, features })
+        Ok(Self { sequence, features })
     }
 }
 
-impl Series {
+impl CallSequence {
     /// Records what the node does in these steps.
     ///
     /// # Errors
@@ -173,10 +175,10 @@ impl Series {
         }
 
         let [first, _] = renderings;
-        let mut file = RecordFile::default();
-        file.series.push(Series::new(steps, first.into_only().ok_or(Omission::Unfit)?));
+        let mut file = GoldenFile::default();
+        file.sequences.push(CallSequence::new(steps, first.into_only().ok_or(Omission::Unfit)?));
 
-        let read = RecordFile::parse(&file.to_string()).ok().and_then(|mut file| file.series.pop());
+        let read = GoldenFile::parse(&file.to_string()).ok().and_then(|mut file| file.sequences.pop());
         read.filter(|it| it.changed(subject).is_none() && it.is_readable(subject)).ok_or(Omission::Unfit)
     }
 }
@@ -222,10 +224,10 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
     let probe =
         |number: usize| Step::Call(Rc::new(Call { number: (1_000 + number) as u64, ..Call::clone(&call) }));
 
-    chosen.sort_by_key(|it| it.series.steps.len());
-    for extended in chosen.iter_mut().filter(|it| it.series.steps.len() <= MAX_JOINED_STEPS) {
+    chosen.sort_by_key(|it| it.sequence.steps.len());
+    for extended in chosen.iter_mut().filter(|it| it.sequence.steps.len() <= MAX_JOINED_STEPS) {
         // One replay tries the call after each step.
-        let own = &extended.series.steps;
+        let own = &extended.sequence.steps;
         let probed: Vec<Step> =
             own.iter().enumerate().flat_map(|(index, it)| [it.clone(), probe(index)]).collect();
         let mut of_probes = features(subject, SEED, &probed).into_iter().skip(1).step_by(2);

@@ -16,7 +16,7 @@ use crate::{
         format_version::{self, version_in_comment},
         input::InputError,
     },
-    fuzzing::series::Step,
+    fuzzing::sequence::Step,
     harness::{derived::calls::Call, nemesis::TimeJump},
 };
 
@@ -30,16 +30,16 @@ const END: &str = "# end of the record";
 const CONFLICT_MARKERS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"];
 
 #[derive(Debug)]
-pub(crate) struct RecordFile {
+pub(crate) struct GoldenFile {
     /// The comments above the first series, without the version.
     comments: Vec<String>,
-    pub(super) series: Vec<Series>,
+    pub(super) sequences: Vec<CallSequence>,
     /// A file of version 1 keeps that version, so that its diff shows only what the node has changed.
     pub(super) is_of_version_1: bool,
 }
 
 #[derive(Debug)]
-pub(super) struct Series {
+pub(super) struct CallSequence {
     /// Where it begins in the file, from 1.
     pub(super) line: usize,
     /// The first is its title.
@@ -49,16 +49,16 @@ pub(super) struct Series {
     pub(super) blocks: Vec<Block>,
 }
 
-impl Default for RecordFile {
+impl Default for GoldenFile {
     fn default() -> Self {
         let comments = INTRODUCTION.lines().map(str::to_owned).collect();
-        Self { comments, series: Vec::new(), is_of_version_1: false }
+        Self { comments, sequences: Vec::new(), is_of_version_1: false }
     }
 }
 
-impl RecordFile {
+impl GoldenFile {
     pub(crate) fn is_empty(&self) -> bool {
-        self.series.is_empty()
+        self.sequences.is_empty()
     }
 
     /// # Errors
@@ -90,7 +90,8 @@ impl RecordFile {
             return Err(InputError { line: lines().count(), cause });
         }
 
-        let mut file = Self { comments: Vec::new(), series: Vec::new(), is_of_version_1: version == Some(1) };
+        let mut file =
+            Self { comments: Vec::new(), sequences: Vec::new(), is_of_version_1: version == Some(1) };
         let mut comments = Vec::new();
         let mut is_within_series = false;
 
@@ -99,26 +100,27 @@ impl RecordFile {
                 comments.push(text.trim_start().to_owned());
             } else if text.is_empty() || is_end(text) {
                 is_within_series = false;
-                if file.series.is_empty() {
+                if file.sequences.is_empty() {
                     file.comments.append(&mut comments);
                 }
             } else {
                 if !std::mem::replace(&mut is_within_series, true) {
-                    file.series.push(Series { line, ..Series::new(vec![Step::Start], Vec::new()) });
+                    file.sequences
+                        .push(CallSequence { line, ..CallSequence::new(vec![Step::Start], Vec::new()) });
                 }
 
-                let series = file.series.last_mut().expect("one was added");
-                series.comments.append(&mut comments);
-                series.add_line(text).map_err(|cause| InputError { line, cause })?;
+                let sequence = file.sequences.last_mut().expect("one was added");
+                sequence.comments.append(&mut comments);
+                sequence.add_line(text).map_err(|cause| InputError { line, cause })?;
             }
         }
 
-        file.series.last_mut().map_or(&mut file.comments, |last| &mut last.comments).append(&mut comments);
+        file.sequences.last_mut().map_or(&mut file.comments, |last| &mut last.comments).append(&mut comments);
         Ok(file)
     }
 }
 
-impl Series {
+impl CallSequence {
     pub(super) fn new(steps: Vec<Step>, blocks: Vec<Block>) -> Self {
         Self { line: 0, comments: Vec::new(), steps, blocks }
     }
@@ -194,15 +196,15 @@ fn read_step(text: &str) -> Result<(Step, Option<&str>), String> {
 }
 
 /// Returns the blocks of each series, without the writes that an earlier series has after the same beginning.
-pub(super) fn abridged(all: &[Series]) -> Vec<Vec<Block>> {
+pub(super) fn abridged(all: &[CallSequence]) -> Vec<Vec<Block>> {
     let mut shown: BTreeMap<Vec<String>, &[String]> = BTreeMap::new();
     let mut abridged = Vec::new();
 
-    for series in all {
+    for sequence in all {
         let mut beginning = Vec::new();
-        let mut blocks = series.blocks.clone();
+        let mut blocks = sequence.blocks.clone();
 
-        for (index, (step, block)) in series.steps[1..].iter().zip(&series.blocks).enumerate() {
+        for (index, (step, block)) in sequence.steps[1..].iter().zip(&sequence.blocks).enumerate() {
             // Reads and refusals leave the data as it is, and only shift the numbers of later calls.
             match step {
                 Step::Call(_) if !block.has_details() => continue,
@@ -225,20 +227,20 @@ pub(super) fn abridged(all: &[Series]) -> Vec<Vec<Block>> {
     abridged
 }
 
-impl fmt::Display for RecordFile {
+impl fmt::Display for GoldenFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (version, blocks) = if self.is_of_version_1 {
-            (1, self.series.iter().map(|series| series.blocks.clone()).collect())
+            (1, self.sequences.iter().map(|sequence| sequence.blocks.clone()).collect())
         } else {
-            (format_version::RECORD.number, abridged(&self.series))
+            (format_version::RECORD.number, abridged(&self.sequences))
         };
 
         f.write_str(&format_version::comment(version))?;
         self.comments.iter().try_for_each(|comment| writeln!(f, "{comment}"))?;
 
-        for (series, blocks) in self.series.iter().zip(&blocks) {
+        for (sequence, blocks) in self.sequences.iter().zip(&blocks) {
             writeln!(f)?;
-            let mut lines = series.comments.iter().cloned().chain(blocks.iter().flat_map(Block::lines));
+            let mut lines = sequence.comments.iter().cloned().chain(blocks.iter().flat_map(Block::lines));
             lines.try_for_each(|line| writeln!(f, "{line}"))?;
         }
 

@@ -34,14 +34,14 @@ use std::collections::BTreeSet;
 
 use maelstrom_check::__private::format;
 
-pub(crate) use self::file::RecordFile;
+pub(crate) use self::file::GoldenFile;
 use self::{
-    file::Series,
+    file::CallSequence,
     omissions::Omissions,
     reads::Scope,
     rendering::{Block, Renderings},
 };
-use super::{GuidedSearch, Stop, Subject, series::replay};
+use super::{Fuzzer, Stop, Subject, sequence::replay};
 use crate::harness::derived::Allowance;
 
 /// The number of seeds that have to give the same lines for a changed call sequence before it is accepted.
@@ -50,27 +50,27 @@ const SEEDS_OF_CHANGE: u64 = 12;
 /// A series is replayed with more seeds only while it differs. Most have no random value, and need one.
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
-impl RecordFile {
+impl GoldenFile {
     /// Ends each series before the step after which an assumption does not hold. Returns a warning if any has such a step.
     pub(crate) fn keep_to_assumptions(&mut self, subject: &Subject<'_>) -> Option<String> {
         let mut first = None;
         let mut count = 0;
 
-        for series in self.series.iter_mut().filter(|_| !subject.assumptions.is_empty()) {
-            let mut effects = replay(subject, 0, &series.steps);
+        for sequence in self.sequences.iter_mut().filter(|_| !subject.assumptions.is_empty()) {
+            let mut effects = replay(subject, 0, &sequence.steps);
             let Some(Stop::Assumption(name)) = effects.pop().and_then(|last| last.stop) else { continue };
 
-            first.get_or_insert((name, series.place()));
+            first.get_or_insert((name, sequence.place()));
             count += 1;
 
             // The first start has no block.
             let blocks = effects.len().saturating_sub(1);
-            series.blocks.truncate(blocks);
-            series.steps.truncate(blocks + 1);
+            sequence.blocks.truncate(blocks);
+            sequence.steps.truncate(blocks + 1);
         }
 
         let (name, place) = first?;
-        self.series.retain(|series| series.calls().next().is_some());
+        self.sequences.retain(|sequence| sequence.calls().next().is_some());
 
         Some(format!(
             "has {count} series in which an assumption does not hold, such as \"{name}\" in the series at {place}. Only the steps before count"
@@ -79,19 +79,20 @@ impl RecordFile {
 
     /// Describes how the node differs from the record, if it does.
     pub(crate) fn difference(&self, subject: &Subject<'_>) -> Option<String> {
-        let changed = self.series.iter().filter_map(|series| Some((series, series.changed(subject)?)));
-        let changed: Vec<(&Series, Vec<Block>)> = changed.collect();
+        let changed =
+            self.sequences.iter().filter_map(|sequence| Some((sequence, sequence.changed(subject)?)));
+        let changed: Vec<(&CallSequence, Vec<Block>)> = changed.collect();
 
-        let (series, diff) = changed
+        let (sequence, diff) = changed
             .iter()
-            .map(|(series, blocks)| (series, diff(&series.blocks, blocks)))
+            .map(|(sequence, blocks)| (sequence, diff(&sequence.blocks, blocks)))
             .min_by_key(|(_, diff)| diff.len())?;
 
         Some(format!(
             "{} of {} series. The shortest difference is in the series at {}:\n\n{}",
             changed.len(),
-            self.series.len(),
-            series.place(),
+            self.sequences.len(),
+            sequence.place(),
             diff.concat().join("\n")
         ))
     }
@@ -101,35 +102,35 @@ impl RecordFile {
     /// # Errors
     /// If a series can't be recorded, as when the node panics in it.
     pub(crate) fn accept(&mut self, subject: &Subject<'_>) -> Result<(), String> {
-        for series in &mut self.series {
-            let Some(blocks) = series.changed(subject).or_else(|| series.unabridged(subject)) else {
+        for sequence in &mut self.sequences {
+            let Some(blocks) = sequence.changed(subject).or_else(|| sequence.unabridged(subject)) else {
                 continue;
             };
 
-            if let Some(stop) = replay(subject, 0, &series.steps).pop().and_then(|effects| effects.stop) {
+            if let Some(stop) = replay(subject, 0, &sequence.steps).pop().and_then(|effects| effects.stop) {
                 let lines: Vec<String> = blocks.iter().flat_map(Block::lines).collect();
                 let cause = if matches!(stop, Stop::Failure { .. }) { "fails" } else { "calls a service" };
                 return Err(format!(
                     "the node {cause} in the series at {}:\n\n{}",
-                    series.place(),
+                    sequence.place(),
                     lines.join("\n")
                 ));
             }
 
             // If the seeds disagree, the file would store one of several possible orders, and later tests
             // would fail at random.
-            if Renderings::of(subject, &series.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
+            if Renderings::of(subject, &sequence.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
                 return Err(format!(
                     "chance decides the series at {}: sort the node's lists, or remove that series",
-                    series.place()
+                    sequence.place()
                 ));
             }
-            series.blocks = blocks;
+            sequence.blocks = blocks;
         }
 
-        self.series.retain(|series| series.calls().next().is_some());
+        self.sequences.retain(|sequence| sequence.calls().next().is_some());
         if !self.is_of_version_1 {
-            titles::add(subject, &mut self.series, 0);
+            titles::add(subject, &mut self.sequences, 0);
         }
         Ok(())
     }
@@ -138,13 +139,13 @@ impl RecordFile {
     pub(crate) fn handlers_without_success(&self, subject: &Subject<'_>) -> BTreeSet<String> {
         let mut kinds: BTreeSet<String> = subject.load.handlers().map(|it| it.kind.clone()).collect();
 
-        for series in &self.series {
-            for reply in replay(subject, 0, &series.steps).iter().flat_map(|effects| &effects.replies) {
+        for sequence in &self.sequences {
+            for reply in replay(subject, 0, &sequence.steps).iter().flat_map(|effects| &effects.replies) {
                 if reply.result.is_ok() {
                     kinds.remove(&reply.call.kind);
                 }
             }
-            for kind in series.calls().filter(|kind| subject.load.is_one_way(kind)) {
+            for kind in sequence.calls().filter(|kind| subject.load.is_one_way(kind)) {
                 kinds.remove(kind);
             }
         }
@@ -152,32 +153,33 @@ impl RecordFile {
     }
 
     /// Adds series that call these handlers, and show something that the record lacks. Returns warnings of what it has left out.
-    pub(crate) fn add_series(
+    pub(crate) fn add_sequences(
         &mut self,
         subject: &Subject<'_>,
-        search: &GuidedSearch<'_>,
+        search: &Fuzzer<'_>,
         handlers: &BTreeSet<String>,
     ) -> Vec<String> {
         let mut omissions = Omissions::default();
         let unread = self.handlers_without_success(subject);
 
-        let mut added = choice::choose(subject, search, &self.series, handlers, &mut omissions);
-        added
-            .sort_by_cached_key(|series| (titles::topic(series), series.blocks.len(), series.blocks.clone()));
+        let mut added = choice::choose(subject, search, &self.sequences, handlers, &mut omissions);
+        added.sort_by_cached_key(|sequence| {
+            (titles::topic(sequence), sequence.blocks.len(), sequence.blocks.clone())
+        });
 
-        let known = self.series.len();
-        self.series.extend(added);
+        let known = self.sequences.len();
+        self.sequences.extend(added);
 
         // The titles come before the reads, which are not what a series is about. Series with twins get theirs afterwards.
-        titles::add(subject, &mut self.series, known);
+        titles::add(subject, &mut self.sequences, known);
         reads::add(
             subject,
             search,
-            &mut self.series,
+            &mut self.sequences,
             Scope { known, unread: &unread, handlers },
             &mut omissions,
         );
-        titles::add(subject, &mut self.series, known);
+        titles::add(subject, &mut self.sequences, known);
 
         omissions.warnings(&subject.load)
     }
@@ -201,11 +203,11 @@ impl RecordFile {
     }
 
     fn called_handlers(&self) -> BTreeSet<&str> {
-        self.series.iter().flat_map(Series::calls).collect()
+        self.sequences.iter().flat_map(CallSequence::calls).collect()
     }
 }
 
-impl Series {
+impl CallSequence {
     /// Returns what the node does instead, unless it does what is recorded with some seed.
     fn changed(&self, subject: &Subject<'_>) -> Option<Vec<Block>> {
         let mut commonest = None;

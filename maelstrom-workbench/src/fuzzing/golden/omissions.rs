@@ -6,7 +6,7 @@ use maelstrom_check::__private::format;
 
 use super::rendering::{Block, Renderings};
 use crate::{
-    fuzzing::series::Step,
+    fuzzing::sequence::Step,
     harness::derived::{Allowance, DerivedLoad},
 };
 
@@ -14,9 +14,9 @@ use crate::{
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Omission {
     /// The replays of this step differ only in the order of some values.
-    Order(Culprit),
+    Order(StepSource),
     /// The replays of this step differ in more than the order of values.
-    Chance(Culprit),
+    Chance(StepSource),
     /// The node fails in this read, which the search has not tried.
     Failure { kind: String, text: String },
     /// A file can't have its calls.
@@ -24,7 +24,7 @@ pub(super) enum Omission {
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Culprit {
+pub(super) enum StepSource {
     Handler(String),
     Timer,
     Start,
@@ -43,13 +43,13 @@ impl Omission {
                 return None;
             }
 
-            let culprit = match step {
-                Step::Call(call) => Culprit::Handler(call.kind.clone()),
-                Step::Wait(_) => Culprit::Timer,
-                Step::Start => Culprit::Start,
+            let source = match step {
+                Step::Call(call) => StepSource::Handler(call.kind.clone()),
+                Step::Wait(_) => StepSource::Timer,
+                Step::Start => StepSource::Start,
             };
             let contents: BTreeSet<_> = blocks.iter().map(|block| block.map(sorted_characters)).collect();
-            Some(if contents.len() == 1 { Self::Order(culprit) } else { Self::Chance(culprit) })
+            Some(if contents.len() == 1 { Self::Order(source) } else { Self::Chance(source) })
         })
     }
 }
@@ -61,11 +61,11 @@ impl Omissions {
 
     /// Returns one warning for each cause, without the handlers that the test allows to be untested.
     pub(super) fn warnings(&self, load: &DerivedLoad) -> Vec<String> {
-        let name = |culprit: &Culprit| match culprit {
-            Culprit::Handler(kind) if load.allowed.contains(&(Allowance::Untested, kind.clone())) => None,
-            Culprit::Handler(kind) => Some(format!("`{kind}`")),
-            Culprit::Timer => Some("a timer".to_owned()),
-            Culprit::Start => Some("a restart".to_owned()),
+        let name = |source: &StepSource| match source {
+            StepSource::Handler(kind) if load.allowed.contains(&(Allowance::Untested, kind.clone())) => None,
+            StepSource::Handler(kind) => Some(format!("`{kind}`")),
+            StepSource::Timer => Some("a timer".to_owned()),
+            StepSource::Start => Some("a restart".to_owned()),
         };
 
         let (mut of_order, mut of_chance) = (Vec::new(), Vec::new());
@@ -73,8 +73,8 @@ impl Omissions {
         let mut warnings = Vec::new();
         for omission in &self.0 {
             match omission {
-                Omission::Order(culprit) => of_order.extend(name(culprit)),
-                Omission::Chance(culprit) => of_chance.extend(name(culprit)),
+                Omission::Order(source) => of_order.extend(name(source)),
+                Omission::Chance(source) => of_chance.extend(name(source)),
                 Omission::Failure { kind, text } if failing.insert(kind) => {
                     warnings.push(format!("leaves out a call in which `{kind}` fails: {text}"));
                 }

@@ -6,7 +6,7 @@ use maelstrom::driver_api::declared::Presence;
 
 use crate::{
     Value,
-    fuzzing::{driver::Effects, series::Step},
+    fuzzing::{driver::Effects, sequence::Step},
     harness::derived::{
         Replies,
         handler::Handler,

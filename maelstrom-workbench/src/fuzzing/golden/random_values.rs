@@ -18,7 +18,7 @@ const MIN_NUMBER: u64 = 1_000;
 
 /// The number of replays that have each value at each place.
 #[derive(Default)]
-pub(super) struct Census {
+pub(super) struct ValueCounts {
     counts: BTreeMap<(u64, Value), usize>,
     /// The places at which any replay has a number of at least [`MIN_NUMBER`].
     places_of_large_numbers: BTreeSet<u64>,
@@ -27,12 +27,12 @@ pub(super) struct Census {
 
 /// The names of the random values in one replay.
 pub(super) struct Names<'c> {
-    census: &'c Census,
+    value_counts: &'c ValueCounts,
     /// By the value as a key would have it.
     origins: BTreeMap<String, String>,
 }
 
-impl Census {
+impl ValueCounts {
     /// Adds the values of a replay, each with its place.
     pub(super) fn add<'v>(&mut self, values: impl Iterator<Item = (u64, &'v Value)>) {
         let mut seen = BTreeSet::new();
@@ -56,8 +56,8 @@ impl Census {
 }
 
 impl<'c> Names<'c> {
-    pub(super) fn new(census: &'c Census) -> Self {
-        Self { census, origins: BTreeMap::new() }
+    pub(super) fn new(value_counts: &'c ValueCounts) -> Self {
+        Self { value_counts, origins: BTreeMap::new() }
     }
 
     /// Returns a value with placeholders. A new random value is named by the `origin` and its path, if it `has_paths`.
@@ -78,21 +78,26 @@ impl<'c> Names<'c> {
                 let origin = inner(if name == *key { key } else { "value" });
                 (name, self.replace(place_of_field(place, key), field, &origin, has_paths))
             })),
-            _ if self.census.is_random(place, value) => placeholder(&self.name(place, value, origin)).into(),
+            _ if self.value_counts.is_random(place, value) => {
+                placeholder(&self.name(place, value, origin)).into()
+            }
             _ => escaped(value.clone()),
         }
     }
 
     /// Like [`replace`](Self::replace), but gives no name away. So the result can decide the order in which values get their names.
     pub(super) fn preview(&self, place: u64, value: &Value) -> Value {
-        Self { census: self.census, origins: self.origins.clone() }.replace(place, value, "", false)
+        Self { value_counts: self.value_counts, origins: self.origins.clone() }
+            .replace(place, value, "", false)
     }
 
     fn name(&mut self, place: u64, value: &Value, origin: &str) -> String {
         let text = match value {
             Value::String(text) if text.len() >= MIN_TEXT_BYTES => text.clone(),
             // The place decides, or else a small draw from a wide range would be shown in another way than a large one.
-            Value::Integer(_) if self.census.places_of_large_numbers.contains(&place) => value.to_string(),
+            Value::Integer(_) if self.value_counts.places_of_large_numbers.contains(&place) => {
+                value.to_string()
+            }
             _ => return "random".to_owned(),
         };
         if let Some(name) = self.origins.get(&text) {

@@ -7,15 +7,15 @@ use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 use super::{
     checks::{Probe, Read, content_of, reads_of},
     choice::{Numbers, SEED, tidied},
-    file::{Series, abridged},
+    file::{CallSequence, abridged},
     omissions::{Omission, Omissions},
     rendering::Block,
     twins::{next_number, with_twins},
 };
 use crate::{
     fuzzing::{
-        GuidedSearch, Subject,
-        series::{Step, replay},
+        Fuzzer, Subject,
+        sequence::{Step, replay},
     },
     harness::derived::calls::Call,
 };
@@ -41,8 +41,8 @@ pub(super) struct Scope<'s> {
 /// Appends reads to the series, and may add series with twins.
 pub(super) fn add(
     subject: &Subject<'_>,
-    search: &GuidedSearch<'_>,
-    all: &mut Vec<Series>,
+    search: &Fuzzer<'_>,
+    all: &mut Vec<CallSequence>,
     Scope { known, unread, handlers }: Scope<'_>,
     omissions: &mut Omissions,
 ) {
@@ -50,23 +50,24 @@ pub(super) fn add(
     let plain =
         Size::of(all[known..].iter().flat_map(|it| &it.blocks).flat_map(Block::lines), all.len() - known);
 
-    let mut probes_of = |index: usize, series: &Series| -> Vec<Probe> {
+    let mut probes_of = |index: usize, sequence: &CallSequence| -> Vec<Probe> {
         let wanted = reads.iter().filter(|read| index >= known || unread.contains(&read.handler.kind));
-        wanted.flat_map(|read| read.probes(subject, &series.steps, omissions)).collect()
+        wanted.flat_map(|read| read.probes(subject, &sequence.steps, omissions)).collect()
     };
     let mut probes: Vec<Vec<Probe>> =
         all.iter().enumerate().map(|(index, it)| probes_of(index, it)).collect();
 
     for read in reads.iter().filter(|read| handlers.contains(&read.handler.kind)) {
-        let Some(series) = series_with_twins(subject, read, all, &probes) else { continue };
+        let Some(sequence) = sequence_with_twins(subject, read, all, &probes) else { continue };
 
         // A new series with which this one begins would only be repeated.
-        if let Some(index) = (known..all.len()).find(|index| series.blocks.starts_with(&all[*index].blocks)) {
-            probes[index] = probes_of(index, &series);
-            (all[index].steps, all[index].blocks) = (series.steps, series.blocks);
+        if let Some(index) = (known..all.len()).find(|index| sequence.blocks.starts_with(&all[*index].blocks))
+        {
+            probes[index] = probes_of(index, &sequence);
+            (all[index].steps, all[index].blocks) = (sequence.steps, sequence.blocks);
         } else {
-            probes.push(probes_of(all.len(), &series));
-            all.push(series);
+            probes.push(probes_of(all.len(), &sequence));
+            all.push(sequence);
         }
     }
 
@@ -84,12 +85,12 @@ pub(super) fn add(
 }
 
 /// If some parameter of a read decides its reply in no series, returns a series in which twins make it decide.
-fn series_with_twins(
+fn sequence_with_twins(
     subject: &Subject<'_>,
     read: &Read<'_>,
-    all: &[Series],
+    all: &[CallSequence],
     probes: &[Vec<Probe>],
-) -> Option<Series> {
+) -> Option<CallSequence> {
     let own = probes.iter().flatten().filter(|probe| probe.kind == read.handler.kind);
     let deciding: BTreeSet<&String> = own.flat_map(|probe| &probe.deciding).collect();
     if deciding.len() >= read.handler.parameters.len() {
@@ -98,11 +99,11 @@ fn series_with_twins(
 
     // A later step may take away what the read finds, so the state after each write counts.
     let mut states: Vec<&[Step]> = Vec::new();
-    for series in all {
-        let effects = replay(subject, SEED, &series.steps);
+    for sequence in all {
+        let effects = replay(subject, SEED, &sequence.steps);
         let ends =
             (1..effects.len()).filter(|end| !effects[*end].writes.is_empty() || end + 1 == effects.len());
-        states.extend(ends.map(|end| &series.steps[..=end]));
+        states.extend(ends.map(|end| &sequence.steps[..=end]));
     }
     states.sort_by_key(|steps| steps.len());
 
@@ -124,31 +125,31 @@ fn series_with_twins(
 /// Removes the probe with the most new checks, and returns it with the index of its series.
 fn take_best(probes: &mut [Vec<Probe>], shown: &BTreeSet<u64>, is_essential: bool) -> Option<(usize, Probe)> {
     let new = |checks: &BTreeSet<u64>| checks.iter().filter(|check| !shown.contains(check)).count();
-    let all = probes.iter().enumerate().flat_map(|(series, probes)| {
+    let all = probes.iter().enumerate().flat_map(|(sequence, probes)| {
         probes
             .iter()
             .enumerate()
-            .map(move |(index, it)| ((new(&it.essential), new(&it.optional)), Reverse((series, index))))
+            .map(move |(index, it)| ((new(&it.essential), new(&it.optional)), Reverse((sequence, index))))
     });
 
-    let ((essential, optional), Reverse((series, index))) = all.max()?;
-    (essential > 0 || optional > 0 && !is_essential).then(|| (series, probes[series].remove(index)))
+    let ((essential, optional), Reverse((sequence, index))) = all.max()?;
+    (essential > 0 || optional > 0 && !is_essential).then(|| (sequence, probes[sequence].remove(index)))
 }
 
 fn append(
     subject: &Subject<'_>,
-    series: &mut Series,
+    sequence: &mut CallSequence,
     probe: Probe,
     shown: &mut BTreeSet<u64>,
     omissions: &mut Omissions,
 ) {
-    let call = Call { number: next_number(&series.steps), kind: probe.kind, fields: probe.fields };
-    let steps = [&series.steps[..], &[Step::Call(Rc::new(call))]].concat();
+    let call = Call { number: next_number(&sequence.steps), kind: probe.kind, fields: probe.fields };
+    let steps = [&sequence.steps[..], &[Step::Call(Rc::new(call))]].concat();
 
-    match extended(subject, &series.steps, &steps) {
+    match extended(subject, &sequence.steps, &steps) {
         Ok(longer) => {
             if !repeats_last_call(&longer) {
-                (series.steps, series.blocks) = (longer.steps, longer.blocks);
+                (sequence.steps, sequence.blocks) = (longer.steps, longer.blocks);
             }
             shown.extend(probe.essential.into_iter().chain(probe.optional));
         }
@@ -161,15 +162,15 @@ fn append(
 }
 
 /// Records steps that begin with some recorded ones, which stay as they are.
-fn extended(subject: &Subject<'_>, recorded: &[Step], steps: &[Step]) -> Result<Series, Omission> {
+fn extended(subject: &Subject<'_>, recorded: &[Step], steps: &[Step]) -> Result<CallSequence, Omission> {
     let tidy = tidied(subject, steps, Numbers::Kept).ok_or(Omission::Unfit)?;
-    Series::of(subject, [recorded, &tidy[recorded.len()..]].concat())
+    CallSequence::of(subject, [recorded, &tidy[recorded.len()..]].concat())
 }
 
 /// Whether the same call has come before, with no change in between.
-fn repeats_last_call(series: &Series) -> bool {
+fn repeats_last_call(sequence: &CallSequence) -> bool {
     let mut calls =
-        series.steps[1..].iter().zip(&series.blocks).rev().map_while(|(step, block)| match step {
+        sequence.steps[1..].iter().zip(&sequence.blocks).rev().map_while(|(step, block)| match step {
             Step::Call(call) if !block.has_details() => Some((&call.kind, &call.fields, &block.reply)),
             _ => None,
         });
@@ -183,15 +184,15 @@ struct Size {
 
 impl Size {
     /// An empty line comes before each series.
-    fn of(lines: impl Iterator<Item = String>, series: usize) -> Self {
-        lines.fold(Self { lines: series, bytes: series }, |size, line| Self {
+    fn of(lines: impl Iterator<Item = String>, sequences: usize) -> Self {
+        lines.fold(Self { lines: sequences, bytes: sequences }, |size, line| Self {
             lines: size.lines + 1,
             bytes: size.bytes + line.len() + 1,
         })
     }
 
-    fn in_file(all: &[Series]) -> Self {
-        let titles = all.iter().flat_map(|series| series.comments.clone());
+    fn in_file(all: &[CallSequence]) -> Self {
+        let titles = all.iter().flat_map(|sequence| sequence.comments.clone());
         Self::of(abridged(all).iter().flatten().flat_map(Block::lines).chain(titles), all.len())
     }
 

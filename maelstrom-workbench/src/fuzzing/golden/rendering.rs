@@ -9,7 +9,7 @@ use maelstrom::ErrorCode;
 
 use super::{
     notation::{write_duration, write_value},
-    random_values::{Census, Names, is_field_name},
+    random_values::{Names, ValueCounts, is_field_name},
 };
 use crate::{
     Value,
@@ -17,7 +17,7 @@ use crate::{
     fuzzing::{
         Stop, Subject,
         driver::{Effects, Reply},
-        series::{Step, replay},
+        sequence::{Step, replay},
         writes::Write,
     },
     harness::derived::forms::mix,
@@ -105,15 +105,16 @@ impl Renderings {
         let of_replay = |all: &Vec<Effects>| (0..).zip(all).map(|(index, it)| items_of(index, it)).collect();
         let items: Vec<Vec<Vec<Item>>> = replays.iter().map(of_replay).collect();
 
-        let mut census = Census::default();
+        let mut value_counts = ValueCounts::default();
         for of_steps in &items {
             let all = of_steps.iter().flatten();
-            census.add(all.flat_map(|item| [(item.place_of_key(), &item.key), (item.place, &item.value)]));
+            value_counts
+                .add(all.flat_map(|item| [(item.place_of_key(), &item.key), (item.place, &item.value)]));
         }
 
         let mut counts = BTreeMap::new();
         for (replay, items) in replays.iter().zip(items) {
-            let mut names = Names::new(&census);
+            let mut names = Names::new(&value_counts);
             let steps = steps.iter().zip(replay).zip(items);
             let mut blocks: Vec<Block> =
                 steps.map(|((step, effects), items)| block(step, effects, items, &mut names)).collect();

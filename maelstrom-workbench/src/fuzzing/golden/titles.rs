@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{choice::SEED, file::Series, random_values::is_field_name};
+use super::{choice::SEED, file::CallSequence, random_values::is_field_name};
 use crate::{
     Value,
     fuzzing::{
         Subject,
-        series::{Step, replay},
+        sequence::{Step, replay},
         writes::Write,
     },
 };
@@ -16,16 +16,16 @@ use crate::{
 const MAX_NAMES: usize = 3;
 
 /// Gives a title of its own to each series without a comment, from this index on.
-pub(super) fn add(subject: &Subject<'_>, all: &mut [Series], first: usize) {
+pub(super) fn add(subject: &Subject<'_>, all: &mut [CallSequence], first: usize) {
     let mut taken: BTreeSet<String> = all.iter().filter_map(|it| it.comments.first().cloned()).collect();
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for series in &*all {
-        *counts.entry(topic(series)).or_default() += 1;
+    for sequence in &*all {
+        *counts.entry(topic(sequence)).or_default() += 1;
     }
 
-    for series in all[first..].iter_mut().filter(|series| series.comments.is_empty()) {
-        let topic = topic(series);
-        let plain = match (counts[&topic] > 1).then(|| outcome(subject, series)).flatten() {
+    for sequence in all[first..].iter_mut().filter(|sequence| sequence.comments.is_empty()) {
+        let topic = topic(sequence);
+        let plain = match (counts[&topic] > 1).then(|| outcome(subject, sequence)).flatten() {
             Some(outcome) => format!("# {topic}: {outcome}"),
             None => format!("# {topic}"),
         };
@@ -37,43 +37,43 @@ pub(super) fn add(subject: &Subject<'_>, all: &mut [Series], first: usize) {
             }
             title = format!("{plain} ({number})");
         }
-        series.comments.push(title);
+        sequence.comments.push(title);
     }
 }
 
 /// Names the step that a series leads up to, and the last write, wait or restart before it.
-pub(super) fn topic(series: &Series) -> String {
-    let name = |index: usize| match &series.steps[index + 1] {
+pub(super) fn topic(sequence: &CallSequence) -> String {
+    let name = |index: usize| match &sequence.steps[index + 1] {
         Step::Call(call) => call.kind.as_str(),
-        _ => series.blocks[index].step.as_str(),
+        _ => sequence.blocks[index].step.as_str(),
     };
-    let Some(main) = main_block(series) else {
-        let kinds: BTreeSet<&str> = series.calls().collect();
+    let Some(main) = main_block(sequence) else {
+        let kinds: BTreeSet<&str> = sequence.calls().collect();
         return first_names(kinds.into_iter().map(str::to_owned).collect());
     };
 
-    match (0..main).rfind(|index| is_change(series, *index)) {
+    match (0..main).rfind(|index| is_change(sequence, *index)) {
         Some(before) => format!("{} after {}", name(main), name(before)),
         None => name(main).to_owned(),
     }
 }
 
 /// Returns the index of the block that a series leads up to, unless nothing changes in it.
-fn main_block(series: &Series) -> Option<usize> {
-    let last = (0..series.blocks.len()).rfind(|index| is_change(series, *index))?;
+fn main_block(sequence: &CallSequence) -> Option<usize> {
+    let last = (0..sequence.blocks.len()).rfind(|index| is_change(sequence, *index))?;
 
     // A wait without writes is there for the call after it.
-    Some(if series.blocks[last].has_details() { last } else { series.blocks.len() - 1 })
+    Some(if sequence.blocks[last].has_details() { last } else { sequence.blocks.len() - 1 })
 }
 
-fn is_change(series: &Series, block: usize) -> bool {
-    !matches!(series.steps[block + 1], Step::Call(_)) || series.blocks[block].has_details()
+fn is_change(sequence: &CallSequence, block: usize) -> bool {
+    !matches!(sequence.steps[block + 1], Step::Call(_)) || sequence.blocks[block].has_details()
 }
 
 /// Tells series with the same topic apart, by what their main step writes.
-fn outcome(subject: &Subject<'_>, series: &Series) -> Option<String> {
-    let effects = replay(subject, SEED, &series.steps);
-    let writes = &effects.get(main_block(series)? + 1)?.writes;
+fn outcome(subject: &Subject<'_>, sequence: &CallSequence) -> Option<String> {
+    let effects = replay(subject, SEED, &sequence.steps);
+    let writes = &effects.get(main_block(sequence)? + 1)?.writes;
 
     let changes: BTreeSet<String> = writes.iter().flat_map(changes_of).collect();
     (!changes.is_empty()).then(|| first_names(changes.into_iter().collect()))

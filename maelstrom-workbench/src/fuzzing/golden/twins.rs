@@ -11,7 +11,7 @@ use crate::{
     fuzzing::{
         Subject,
         driver::Effects,
-        series::{Step, replay},
+        sequence::{Step, replay},
     },
     harness::derived::{calls::Call, links, memory::Memory, name::Words},
 };

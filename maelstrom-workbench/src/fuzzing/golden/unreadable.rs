@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::ErrorCode;
 
-use super::file::{RecordFile, Series};
+use super::file::{CallSequence, GoldenFile};
 use crate::{
     Value,
     fuzzing::{
         Subject,
         driver::Reply,
-        series::{Step, replay},
+        sequence::{Step, replay},
     },
-    harness::derived::misfits::misfit,
+    harness::derived::mismatches::mismatch,
 };
 
 /// What a record has lost.
@@ -22,7 +22,7 @@ pub(crate) struct Dropped {
     pub(crate) handlers: BTreeSet<String>,
     /// The first cause for each type of call.
     causes: BTreeMap<String, String>,
-    series: usize,
+    sequences: usize,
 }
 
 struct UnreadableCall {
@@ -38,7 +38,7 @@ impl Dropped {
     pub(crate) fn warning(&self) -> Option<String> {
         let causes: Vec<String> =
             self.causes.iter().map(|(kind, cause)| format!("`{kind}` {cause}")).collect();
-        let lost = match self.series {
+        let lost = match self.sequences {
             0 => "some calls".to_owned(),
             count => format!("{count} series"),
         };
@@ -52,7 +52,7 @@ impl Dropped {
     }
 }
 
-impl RecordFile {
+impl GoldenFile {
     /// Drops each unreadable read, and each series with another unreadable call.
     ///
     /// # Errors
@@ -60,25 +60,25 @@ impl RecordFile {
     pub(crate) fn drop_unreadable(&mut self, subject: &Subject<'_>) -> Result<Dropped, String> {
         let mut dropped = Dropped::default();
 
-        'series: for mut series in std::mem::take(&mut self.series) {
-            let is_draft = series.is_draft() || series.has_new_call(subject);
+        'sequences: for mut sequence in std::mem::take(&mut self.sequences) {
+            let is_draft = sequence.is_draft() || sequence.has_new_call(subject);
 
-            while let Some(UnreadableCall { index, kind, cause, is_read }) = series.lost_call(subject) {
+            while let Some(UnreadableCall { index, kind, cause, is_read }) = sequence.lost_call(subject) {
                 if is_draft {
-                    return Err(format!("the call `{kind}` in the series at {} {cause}", series.place()));
+                    return Err(format!("the call `{kind}` in the series at {} {cause}", sequence.place()));
                 }
                 dropped.handlers.insert(kind.clone());
                 dropped.causes.entry(kind).or_insert(cause);
 
                 if !is_read {
-                    dropped.handlers.extend(series.calls().map(str::to_owned));
-                    dropped.series += 1;
-                    continue 'series;
+                    dropped.handlers.extend(sequence.calls().map(str::to_owned));
+                    dropped.sequences += 1;
+                    continue 'sequences;
                 }
-                series.steps.remove(index + 1);
-                series.blocks.remove(index);
+                sequence.steps.remove(index + 1);
+                sequence.blocks.remove(index);
             }
-            self.series.push(series);
+            self.sequences.push(sequence);
         }
 
         dropped.handlers.retain(|kind| subject.load.handlers().any(|handler| handler.kind == *kind));
@@ -86,7 +86,7 @@ impl RecordFile {
     }
 }
 
-impl Series {
+impl CallSequence {
     /// Whether the node can read all its calls. A search makes no others on purpose.
     pub(super) fn is_readable(&self, subject: &Subject<'_>) -> bool {
         self.unreadable_calls(subject).is_empty()
@@ -122,8 +122,8 @@ impl Series {
                 });
             };
 
-            let misfit = misfit(handler, &effects.request)?;
-            let is_refused = !misfit.is_of_value
+            let mismatch = mismatch(handler, &effects.request)?;
+            let is_refused = !mismatch.is_of_value
                 && if load.is_one_way(&kind) {
                     effects.writes.is_empty()
                 } else {
@@ -135,7 +135,7 @@ impl Series {
             (is_refused || has_changed()).then_some(UnreadableCall {
                 index,
                 kind,
-                cause: misfit.text,
+                cause: mismatch.text,
                 is_read,
             })
         });

@@ -50,7 +50,7 @@ struct Assessor<'a> {
 impl Assessment {
     /// A replayed schedule need not call all handlers, but has to fit them.
     pub(crate) fn of(outcomes: &Outcomes, load: &DerivedLoad, is_replay: bool) -> Self {
-        let causes = outcomes.misfits.iter().cloned().collect();
+        let causes = outcomes.mismatches.iter().cloned().collect();
         let mut assessor =
             Assessor { outcomes, load, is_replay, result: Self { causes, warnings: Vec::new() } };
 

@@ -177,10 +177,10 @@ impl DerivedCalls {
             return (op, Sending::OneWay);
         }
 
-        let mut patience = Patience::default();
-        patience.retries = RETRIES;
-        patience.has_key = true;
-        (op, Sending::Call(patience))
+        let mut call_options = Patience::default();
+        call_options.retries = RETRIES;
+        call_options.has_key = true;
+        (op, Sending::Call(call_options))
     }
 
     /// Notes the call of another load, whose values and reply later calls may use too.

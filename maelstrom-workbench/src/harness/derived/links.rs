@@ -48,7 +48,7 @@ impl<'t> Link<'t> {
 
 impl Replies {
     /// Describes the links that lead to a field which replies no longer have.
-    pub(crate) fn misfits(&self) -> Vec<String> {
+    pub(crate) fn mismatches(&self) -> Vec<String> {
         let paths = self.fitting_paths.borrow();
         let stale = paths.iter().filter(|(_, fits)| !**fits);
 

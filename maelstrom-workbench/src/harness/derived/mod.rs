@@ -9,7 +9,7 @@
 //! | in a run | [`style`], [`formats`], [`name`] | new values |
 //! | in a run | [`memory`], [`links`] | the values of earlier calls, and how a schedule names them |
 //! | at the end | [`outcomes`], [`successes`], [`forms`], [`stalls`] | what each handler has done |
-//! | at the end | [`assessment`], [`misfits`] | what was not tested |
+//! | at the end | [`assessment`], [`mismatches`] | what was not tested |
 
 mod arguments;
 mod assessment;
@@ -23,7 +23,7 @@ mod input;
 pub(crate) mod links;
 mod literals;
 pub(crate) mod memory;
-pub(crate) mod misfits;
+pub(crate) mod mismatches;
 pub(crate) mod name;
 mod outcomes;
 mod scalars;

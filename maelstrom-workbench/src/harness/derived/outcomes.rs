@@ -33,7 +33,7 @@ pub(crate) struct Outcomes {
     pub(super) coverage: HandlerCoverage,
     pub(super) timers: TimerFindings,
     /// Why a replayed schedule does not fit the node.
-    pub(super) misfits: BTreeSet<String>,
+    pub(super) mismatches: BTreeSet<String>,
     /// The names and owners of the values in successful writes and their replies.
     names_of_writes: BTreeSet<(Words, Words)>,
 }
@@ -58,8 +58,8 @@ impl Outcomes {
         self.add_history(&run.history, load);
         self.add_evidence(&run.evidence, &run.handlers, run.seed);
         self.timers.add_run(run);
-        let misfits = run.typed_warnings().filter(|it| it.kind == DiagnosticKind::OutdatedSchedule);
-        self.misfits.extend(misfits.map(|it| it.text.clone()));
+        let mismatches = run.typed_warnings().filter(|it| it.kind == DiagnosticKind::OutdatedSchedule);
+        self.mismatches.extend(mismatches.map(|it| it.text.clone()));
 
         let facts = &run.evidence.facts;
 

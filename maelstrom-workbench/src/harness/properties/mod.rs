@@ -1,6 +1,6 @@
 //! Invariants, liveness and reachability properties of a cluster.
 //!
-//! A scheduler shows the [`Monitor`] a [`Scene`] at the start, and after all that can change one. It keeps the
+//! A scheduler shows the [`Monitor`] a [`ClusterSnapshot`] at the start, and after all that can change one. It keeps the
 //! [`Memory`] of each property, since only it knows which scenes belong to one run.
 //!
 //! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
@@ -14,7 +14,7 @@ mod assumptions;
 mod convergence;
 mod difference;
 mod memory;
-mod scene;
+mod snapshot;
 mod states;
 mod traffic;
 mod values;
@@ -30,7 +30,7 @@ pub(crate) use self::{
     assumptions::{BrokenAssumption, EarlyEnds, Reach},
     convergence::Replicas,
     memory::Memory,
-    scene::{Condition, Member, Scene},
+    snapshot::{ClusterSnapshot, Condition, Member},
     traffic::{QuietTime, SentMessage, TrafficWatch},
     violation::{Moment, NodeFault, PropertyViolation},
 };
@@ -50,14 +50,14 @@ pub(crate) enum When {
     Assumed,
 }
 
-type OfScene<T> = Arc<dyn Fn(&Scene<'_>, &Memory) -> T + Send + Sync>;
+type OfSnapshot<T> = Arc<dyn Fn(&ClusterSnapshot<'_>, &Memory) -> T + Send + Sync>;
 
 /// What a property demands.
 #[derive(Clone)]
 pub(crate) enum Rule {
-    Holds(OfScene<bool>),
+    Holds(OfSnapshot<bool>),
     /// These replicas are equal. Only a liveness property has this rule.
-    Converges(OfScene<Replicas>),
+    Converges(OfSnapshot<Replicas>),
 }
 
 #[derive(Clone)]
@@ -199,12 +199,12 @@ impl Monitor {
     /// liveness property that panics just does not hold yet.
     pub(crate) fn observe(
         &mut self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         memories: &mut [Memory],
         moment: Moment<'_>,
     ) -> Result<(), PropertyViolation> {
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
-            if self.evaluation == Evaluation::MemoriesOnly && watched.may_skip_known_scenes() {
+            if self.evaluation == Evaluation::MemoriesOnly && watched.may_skip_known_snapshots() {
                 continue;
             }
             if watched.property.when == When::Sometimes && watched.holds {
@@ -212,7 +212,7 @@ impl Monitor {
                     // The property's past would keep states of the model checker apart for nothing.
                     *memory = Memory::default();
                 } else {
-                    watched.follow(scene, memory, moment);
+                    watched.follow(snapshot, memory, moment);
                 }
                 continue;
             }
@@ -227,9 +227,9 @@ impl Monitor {
             }
 
             let result = if watched.is_convergence() {
-                watched.compare(scene, memory, moment, is_end).map(|()| None)
+                watched.compare(snapshot, memory, moment, is_end).map(|()| None)
             } else {
-                watched.evaluate(scene, memory, moment)
+                watched.evaluate(snapshot, memory, moment)
             };
 
             let holds = match result {
@@ -239,13 +239,13 @@ impl Monitor {
                 Ok(Some(holds)) => holds,
                 Err(_) if watched.property.when == When::Eventually && !is_end => false,
                 Err(panic) if !self.describes_states => return Err(panic),
-                Err(panic) => return Err(panic.showing(states::describe(scene))),
+                Err(panic) => return Err(panic.showing(states::describe(snapshot))),
             };
             if !holds && watched.property.when == When::Assumed {
                 return Err(watched.property.violation(ViolationKind::Assumption, moment));
             }
             if !holds && self.describes_states && (is_end || watched.property.when == When::Always) {
-                watched.explain(scene);
+                watched.explain(snapshot);
             }
 
             let property = &watched.property;
@@ -256,7 +256,7 @@ impl Monitor {
             }
 
             if watched.holds && !holds {
-                let since = scene.time.filter(|_| !watched.is_deferred);
+                let since = snapshot.time.filter(|_| !watched.is_deferred);
                 watched.lapse = Some(property.violation(ViolationKind::Liveness { since }, moment));
             }
             watched.holds = holds;
@@ -267,11 +267,11 @@ impl Monitor {
     /// Like [`observe`](Self::observe), for a scene that no other property sees.
     pub(crate) fn observe_assumptions(
         &mut self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         memories: &mut [Memory],
     ) -> Result<(), PropertyViolation> {
         let assumptions = self.of_kind(When::Assumed).count();
-        self.observe(scene, &mut memories[..assumptions], Moment::EndOfTrace)
+        self.observe(snapshot, &mut memories[..assumptions], Moment::EndOfTrace)
     }
 
     /// Returns the liveness properties that do not hold in the last observed scene.
@@ -292,7 +292,7 @@ impl Monitor {
     /// Replicas have to converge after any operations.
     pub(crate) fn check_liveness(
         &mut self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         memories: &[Memory],
         is_scenario_cut_short: bool,
     ) -> Result<Option<Arc<str>>, PropertyViolation> {
@@ -300,15 +300,15 @@ impl Monitor {
 
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
             if watched.is_convergence() {
-                watched.compare(scene, memory, Moment::EndOfTrace, true)?;
+                watched.compare(snapshot, memory, Moment::EndOfTrace, true)?;
                 watched.lapse.take().map_or(Ok(()), Err)?;
             } else if watched.property.when == When::Eventually {
-                match watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace) {
+                match watched.evaluate(snapshot, &memory.clone(), Moment::EndOfTrace) {
                     Ok(Some(true) | None) => {}
                     _ if is_scenario_cut_short => unjudged = Some(Arc::clone(&watched.property.name)),
-                    Err(panic) => return Err(panic.showing(states::describe(scene))),
+                    Err(panic) => return Err(panic.showing(states::describe(snapshot))),
                     Ok(Some(false)) => {
-                        watched.explain(scene);
+                        watched.explain(snapshot);
                         let kind = ViolationKind::Liveness { since: None };
                         let violation = watched.property.violation(kind, Moment::EndOfTrace);
                         return Err(violation.showing(watched.values.take()));
@@ -359,22 +359,22 @@ impl Watched {
     }
 
     /// Adds the states of the nodes to a failure that has no values of its own.
-    fn explain(&mut self, scene: &Scene<'_>) {
+    fn explain(&mut self, snapshot: &ClusterSnapshot<'_>) {
         if self.values.is_none() && self.property.when != When::Sometimes {
-            self.values = states::describe(scene);
+            self.values = states::describe(snapshot);
         }
     }
 
     /// Returns whether it holds, or `None` if this scene can't tell.
     fn evaluate(
         &mut self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         memory: &Memory,
         moment: Moment<'_>,
     ) -> Result<Option<bool>, PropertyViolation> {
         let Rule::Holds(holds) = &self.property.rule else { return Ok(None) };
         let (result, values) =
-            values::collect(|| self.property.guarded(scene, moment, || holds(scene, memory)));
+            values::collect(|| self.property.guarded(snapshot, moment, || holds(snapshot, memory)));
         self.values = values;
 
         if memory.is_used() && !self.has_used_memory {
@@ -383,7 +383,7 @@ impl Watched {
         }
 
         // All that it remembers from then on may rest on a time that is none.
-        if scene.time.is_none() && memory.has_read_time.get() {
+        if snapshot.time.is_none() && memory.has_read_time.get() {
             self.lacks_time = true;
             return Ok(None);
         }
@@ -391,7 +391,7 @@ impl Watched {
     }
 
     /// Whether the property needs no scene that an earlier run of the test has had.
-    fn may_skip_known_scenes(&self) -> bool {
+    fn may_skip_known_snapshots(&self) -> bool {
         match self.property.when {
             // The earlier run has evaluated these in each scene, so it has shown whether they remember anything.
             When::Always | When::Assumed => !self.property.remembers.load(Relaxed),
@@ -402,15 +402,15 @@ impl Watched {
 
     /// Evaluates a reachability property that has held already. Only searches do that, so it must not change the run: a panic counts
     /// as false, and reading the time causes no further scenes.
-    fn follow(&mut self, scene: &Scene<'_>, memory: &Memory, moment: Moment<'_>) {
-        self.has_lapsed = !matches!(self.evaluate(scene, memory, moment), Ok(Some(true)));
+    fn follow(&mut self, snapshot: &ClusterSnapshot<'_>, memory: &Memory, moment: Moment<'_>) {
+        self.has_lapsed = !matches!(self.evaluate(snapshot, memory, moment), Ok(Some(true)));
         memory.has_read_time.set(false);
     }
 
     /// Compares the replicas. Before the end that only serves to see them differ once, so that copying them costs little.
     fn compare(
         &mut self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         memory: &Memory,
         moment: Moment<'_>,
         is_end: bool,
@@ -420,13 +420,13 @@ impl Watched {
 
         if is_end {
             let difference =
-                property.guarded(scene, moment, || convergence.observe_end(replicas(scene, memory)))?;
+                property.guarded(snapshot, moment, || convergence.observe_end(replicas(snapshot, memory)))?;
 
             self.lapse =
                 difference.flatten().map(|text| property.violation(ViolationKind::Divergence(text), moment));
             self.holds = self.lapse.is_none();
         } else if !convergence.has_differed {
-            property.guarded(scene, moment, || convergence.observe(&replicas(scene, memory)))?;
+            property.guarded(snapshot, moment, || convergence.observe(&replicas(snapshot, memory)))?;
         }
         Ok(())
     }
@@ -440,7 +440,7 @@ impl Property {
     /// Calls the test's own code. Returns `None` if it has panicked for lack of a node that is not up.
     fn guarded<T>(
         &self,
-        scene: &Scene<'_>,
+        snapshot: &ClusterSnapshot<'_>,
         moment: Moment<'_>,
         call: impl FnOnce() -> T,
     ) -> Result<Option<T>, PropertyViolation> {
@@ -448,7 +448,8 @@ impl Property {
             Ok(result) => return Ok(Some(result)),
             Err(panic) => panic,
         };
-        let unseen: Vec<String> = scene.not_up().filter(|_| !self.sees_cluster).map(str::to_owned).collect();
+        let unseen: Vec<String> =
+            snapshot.not_up().filter(|_| !self.sees_cluster).map(str::to_owned).collect();
 
         // `nodes[0]` is fine in a cluster of one node, which is up whenever it makes a step.
         if !unseen.is_empty() && (!moment.is_step() || self.when == When::Sometimes) {

@@ -101,12 +101,12 @@ pub(super) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec
     for reason in reasons {
         let group = match reason {
             Reason::Problem(problem) => {
-                let gist = without_numbers(&problem.text);
-                if group_of.len() == MAX_PROBLEMS && !group_of.contains_key(&gist) {
+                let pattern = without_numbers(&problem.text);
+                if group_of.len() == MAX_PROBLEMS && !group_of.contains_key(&pattern) {
                     unlisted += 1;
                     continue;
                 }
-                *group_of.entry(gist).or_insert(groups.len())
+                *group_of.entry(pattern).or_insert(groups.len())
             }
             _ => groups.len(),
         };

@@ -1,15 +1,15 @@
 //! What a test allows: the kinds of faults, their targets and recovery, the bound on delay, the load, and changes of nodes.
 //!
 //! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
-//! runs of strategies, the runs that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
+//! runs of strategies, the runs that look for a turning point, and the smaller runs of shrinking, which [`FaultIntensity`] compares.
 
+mod intensity;
 mod load;
-mod strain;
 mod transit;
 
 use std::time::Duration;
 
-pub(crate) use self::{load::LoadLimit, strain::Strain, transit::max_transit};
+pub(crate) use self::{intensity::FaultIntensity, load::LoadLimit, transit::max_transit};
 use crate::{
     base::layout::Roster,
     harness::nemesis::{FaultKind, INTERVAL, LinkFaultKind, Nemesis},

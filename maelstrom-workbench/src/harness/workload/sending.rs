@@ -26,8 +26,8 @@ impl Sending {
     /// Returns an operation in a node's own types that is to be sent in this way.
     pub(crate) fn attach(self, op: Op) -> Op {
         let sending = match self {
-            Self::Call(patience) if patience == Patience::default() => return op,
-            Self::Call(patience) => write_patience(patience),
+            Self::Call(call_options) if call_options == Patience::default() => return op,
+            Self::Call(call_options) => write_call_options(call_options),
             Self::OneWay => ONE_WAY.into(),
         };
 
@@ -47,7 +47,7 @@ impl Sending {
         Some(if sending.as_str() == Some(ONE_WAY) {
             Self::OneWay
         } else {
-            Self::Call(read_patience(&sending))
+            Self::Call(read_call_options(&sending))
         })
     }
 }
@@ -69,34 +69,34 @@ pub(crate) fn plain_request(mut draw: impl FnMut() -> Op) -> (Op, bool) {
     }
 }
 
-fn write_patience(patience: Patience) -> Value {
+fn write_call_options(call_options: Patience) -> Value {
     Value::object([
-        ("timeout", patience.timeout.map(nanos).into()),
-        ("deadline", patience.deadline.map(nanos).into()),
-        ("retries", patience.retries.into()),
-        ("pause", nanos(patience.pause).into()),
-        ("max-pause", nanos(patience.max_pause).into()),
-        ("factor", Value::Float(patience.factor)),
-        ("jitter", Value::Float(patience.jitter)),
-        ("at-most-once", patience.has_key.into()),
+        ("timeout", call_options.timeout.map(nanos).into()),
+        ("deadline", call_options.deadline.map(nanos).into()),
+        ("retries", call_options.retries.into()),
+        ("pause", nanos(call_options.pause).into()),
+        ("max-pause", nanos(call_options.max_pause).into()),
+        ("factor", Value::Float(call_options.factor)),
+        ("jitter", Value::Float(call_options.jitter)),
+        ("at-most-once", call_options.has_key.into()),
     ])
 }
 
 /// What a schedule that was edited lacks, or has out of range, is the default.
-fn read_patience(value: &Value) -> Patience {
+fn read_call_options(value: &Value) -> Patience {
     let integer = |name| value.get(name)?.as_integer()?.as_i128();
     let time = |name| Some(Duration::from_nanos(integer(name)?.try_into().ok()?));
     let float = |name| if let Value::Float(number) = value.get(name)? { Some(*number) } else { None };
 
-    let mut patience = Patience::default();
-    patience.timeout = time("timeout");
-    patience.deadline = time("deadline");
-    patience.retries = integer("retries").and_then(|retries| retries.try_into().ok()).unwrap_or_default();
-    patience.pause = time("pause").unwrap_or(patience.pause);
-    patience.max_pause = time("max-pause").unwrap_or(patience.max_pause);
-    patience.factor = float("factor").filter(|factor| *factor >= 1.0).unwrap_or(patience.factor);
-    patience.jitter =
-        float("jitter").filter(|jitter| (0.0..=1.0).contains(jitter)).unwrap_or(patience.jitter);
-    patience.has_key = value.get("at-most-once") == Some(&Value::Bool(true));
-    patience
+    let mut call_options = Patience::default();
+    call_options.timeout = time("timeout");
+    call_options.deadline = time("deadline");
+    call_options.retries = integer("retries").and_then(|retries| retries.try_into().ok()).unwrap_or_default();
+    call_options.pause = time("pause").unwrap_or(call_options.pause);
+    call_options.max_pause = time("max-pause").unwrap_or(call_options.max_pause);
+    call_options.factor = float("factor").filter(|factor| *factor >= 1.0).unwrap_or(call_options.factor);
+    call_options.jitter =
+        float("jitter").filter(|jitter| (0.0..=1.0).contains(jitter)).unwrap_or(call_options.jitter);
+    call_options.has_key = value.get("at-most-once") == Some(&Value::Bool(true));
+    call_options
 }

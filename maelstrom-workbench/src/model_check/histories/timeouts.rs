@@ -56,7 +56,7 @@ impl Histories {
     }
 
     /// Returns how long a scenario waits for its call. `None` if it has several, whose times can't be told apart.
-    pub(in crate::model_check) fn patience(
+    pub(in crate::model_check) fn call_timeout(
         &self,
         id: HistoryId,
         client: ClientIndex,

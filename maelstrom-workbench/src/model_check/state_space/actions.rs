@@ -86,15 +86,16 @@ impl StateSpace {
     /// Whether a client stops waiting before any node does something by itself. Clients wait for the handshake.
     fn ends_before_timers(&mut self, state: &State, call: OpenCall) -> bool {
         let next_timer = self.next_timers(state).min();
-        let patience = self.clients.patience(state, call, &self.messages);
+        let call_timeout = self.clients.call_timeout(state, call, &self.messages);
 
         let is_tie =
-            patience.zip(next_timer).is_some_and(|(one, other)| one.as_millis() == other.as_millis());
+            call_timeout.zip(next_timer).is_some_and(|(one, other)| one.as_millis() == other.as_millis());
         if is_tie && self.pruning.reductions.freezes_time {
             self.pruning.refute(Refutation::TimeMatters);
         }
 
-        let is_first = next_timer.is_none_or(|timer| patience.is_some_and(|patience| patience < timer));
+        let is_first =
+            next_timer.is_none_or(|timer| call_timeout.is_some_and(|call_timeout| call_timeout < timer));
         is_first && self.servers.starting_node(state).is_none()
     }
 

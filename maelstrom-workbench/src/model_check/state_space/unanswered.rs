@@ -15,12 +15,12 @@ struct UnansweredCall {
     description: String,
     /// A replay has none, since its user knows the trace.
     trace: Option<Trace>,
-    standing: Standing,
+    status: BlockingStatus,
 }
 
 /// What is known of a type of request. Later ones outweigh earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Standing {
+enum BlockingStatus {
     Open,
     /// A call has waited without a fault, and no timer could have served it.
     Stuck,
@@ -43,7 +43,7 @@ impl UnansweredCalls {
         let description = format!("`{}` from {} to {} {fate}", label.kind, label.src, label.dest);
         self.0.insert(
             label.kind.clone(),
-            UnansweredCall { description, trace: None, standing: Standing::Open },
+            UnansweredCall { description, trace: None, status: BlockingStatus::Open },
         );
     }
 
@@ -52,17 +52,17 @@ impl UnansweredCalls {
         let label = request.label();
         let call = self.0.get_mut(&label.kind).expect("it was added");
 
-        if call.standing == Standing::MayBlock {
+        if call.status == BlockingStatus::MayBlock {
             return;
         }
         if may_block() {
-            call.standing = Standing::MayBlock;
-        } else if call.standing == Standing::Open {
+            call.status = BlockingStatus::MayBlock;
+        } else if call.status == BlockingStatus::Open {
             let description = format!(
                 "`{}` from {} to {} gets no reply, without any fault",
                 label.kind, label.src, label.dest
             );
-            *call = UnansweredCall { description, trace: None, standing: Standing::Stuck };
+            *call = UnansweredCall { description, trace: None, status: BlockingStatus::Stuck };
         }
     }
 
@@ -79,7 +79,7 @@ impl UnansweredCalls {
 
     /// Describes a request at which the nodes are stuck.
     pub(crate) fn doubt(&self) -> Option<Diagnostic> {
-        let (kind, call) = self.0.iter().find(|(_, call)| call.standing == Standing::Stuck)?;
+        let (kind, call) = self.0.iter().find(|(_, call)| call.status == BlockingStatus::Stuck)?;
         let remedy = format!(
             "If this request may wait, add `.allow_unanswered({kind:?})`. \
              If the nodes may stay silent, say so with `.availability(RequiredAvailability::AtLeast(0.0))`"
@@ -93,7 +93,7 @@ impl UnansweredCalls {
 
     /// Returns a warning for each other type of request.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        let calls = self.0.values().filter(|call| call.standing != Standing::Stuck);
+        let calls = self.0.values().filter(|call| call.status != BlockingStatus::Stuck);
         calls.map(|call| call.describe("Unless it may block, the nodes are stuck"))
     }
 }

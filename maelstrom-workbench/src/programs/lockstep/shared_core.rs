@@ -12,7 +12,7 @@ use std::{
 use rustix::process::Pid;
 
 /// The time after which the system chooses the core again, since another program may be using this one.
-const STAY: Duration = Duration::from_millis(100);
+const ASSIGNMENT_LENGTH: Duration = Duration::from_millis(100);
 
 /// The cores on which runs of this process are, once for each.
 static OCCUPIED: Mutex<Vec<usize>> = Mutex::new(Vec::new());
@@ -20,11 +20,11 @@ static OCCUPIED: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 /// The core of the run on this thread. When it is dropped, the thread may use all of its cores again.
 pub(in crate::programs) struct SharedCore {
     allowed: Vec<usize>,
-    stay: Cell<Option<Stay>>,
+    assignment: Cell<Option<CoreAssignment>>,
 }
 
 #[derive(Clone, Copy)]
-struct Stay {
+struct CoreAssignment {
     core: usize,
     until: Instant,
 }
@@ -33,34 +33,34 @@ impl SharedCore {
     /// Returns `None` if the thread has no choice of cores.
     pub(super) fn new() -> Option<Self> {
         let allowed = system::allowed_cores();
-        (allowed.len() > 1).then(|| Self { allowed, stay: Cell::new(None) })
+        (allowed.len() > 1).then(|| Self { allowed, assignment: Cell::new(None) })
     }
 
     /// Prepares a step of a program, whose main thread is kept on the core in `place`.
     pub(super) fn bring(&self, program: Pid, place: &mut Option<usize>, now: Instant) {
-        let stay = self.stay.get().unwrap_or_else(|| self.settle(now));
+        let assignment = self.assignment.get().unwrap_or_else(|| self.settle(now));
 
-        if place.replace(stay.core) != Some(stay.core) {
-            system::restrict(Some(program), &[stay.core]);
+        if place.replace(assignment.core) != Some(assignment.core) {
+            system::restrict(Some(program), &[assignment.core]);
         }
         // The system then wakes this thread for the answer wherever there is room.
-        if now >= stay.until {
+        if now >= assignment.until {
             self.leave();
         }
     }
 
     /// Lets this thread use all of its cores until the next step. Programs that it starts meanwhile inherit them.
     pub(super) fn leave(&self) {
-        let Some(stay) = self.stay.take() else { return };
+        let Some(assignment) = self.assignment.take() else { return };
         system::restrict(None, &self.allowed);
 
         let mut occupied = OCCUPIED.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(index) = occupied.iter().position(|core| *core == stay.core) {
+        if let Some(index) = occupied.iter().position(|core| *core == assignment.core) {
             occupied.swap_remove(index);
         }
     }
 
-    fn settle(&self, now: Instant) -> Stay {
+    fn settle(&self, now: Instant) -> CoreAssignment {
         let core = {
             let mut occupied = OCCUPIED.lock().unwrap_or_else(PoisonError::into_inner);
             let core = least_occupied(&self.allowed, &occupied, system::current_core());
@@ -69,9 +69,9 @@ impl SharedCore {
         };
         system::restrict(None, &[core]);
 
-        let stay = Stay { core, until: now + STAY };
-        self.stay.set(Some(stay));
-        stay
+        let assignment = CoreAssignment { core, until: now + ASSIGNMENT_LENGTH };
+        self.assignment.set(Some(assignment));
+        assignment
     }
 }
 

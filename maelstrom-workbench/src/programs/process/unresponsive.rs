@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// How long a node gets to show that it is only slow.
-const PATIENCE: Duration = Duration::from_millis(300);
+const SLOW_REPLY_TIMEOUT: Duration = Duration::from_millis(300);
 /// How long it gets to end after its input, which flushes its output.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -32,7 +32,7 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
 
     let is_in_handshake = f.is_none();
     let has_written = !process.last_output.is_empty();
-    if next_reply(process, PATIENCE).is_some() {
+    if next_reply(process, SLOW_REPLY_TIMEOUT).is_some() {
         return None;
     }
     let has_unread_input = process.has_unread_input();
@@ -43,15 +43,15 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
     let flushed = next_reply(process, EXIT_TIMEOUT).filter(|_| !has_unread_input);
 
     if let Some(line) = flushed {
-        let deed = "wrote its reply only when its input was closed after the run";
+        let description = "wrote its reply only when its input was closed after the run";
         let fix = "flush stdout after each message, and handle each line as it arrives instead of reading all input first";
-        Some(Mistake::new(node, deed, fix).shown_by(&line))
+        Some(Mistake::new(node, description, fix).with_line(&line))
     } else if let Some(cause) = logged_cause {
         let fix = "see its log, since a handler that fails sends no reply";
-        Some(Mistake::new(node, "logged a stack trace", fix).shown_by(&cause))
+        Some(Mistake::new(node, "logged a stack trace", fix).with_line(&cause))
     } else if let Some(line) = logged_reply.filter(|_| !has_written) {
         let fix = "messages go to stdout, and only logs to stderr";
-        Some(Mistake::new(node, "wrote its reply to stderr", fix).shown_by(&line))
+        Some(Mistake::new(node, "wrote its reply to stderr", fix).with_line(&line))
     } else if has_unread_input && has_written {
         let fix = "a handler that waits, as for a reply, must not block the loop that reads stdin";
         Some(Mistake::new(node, "stopped reading its input", fix))
@@ -69,10 +69,10 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
 
 /// Finds that the system has stopped it for using the terminal, which only the process group in the foreground may.
 pub(super) fn stop_by_terminal(process: &NodeProcess, node: usize) -> Option<Mistake> {
-    let deed = "was stopped because it used the terminal";
+    let description = "was stopped because it used the terminal";
     let fix = "a node can't ask for a password or any other input there, so do that before the test";
 
-    is_stopped_by_terminal(process.group?).then(|| Mistake::new(node, deed, fix))
+    is_stopped_by_terminal(process.group?).then(|| Mistake::new(node, description, fix))
 }
 
 /// Finds a whole message after the last line break of its output. This does not disturb the node.
@@ -80,9 +80,9 @@ pub(super) fn unended_message(process: &NodeProcess, node: usize) -> Option<Mist
     let rest = process.unended_output();
     envelope::read(rest).ok()?;
 
-    let deed = "wrote a message without a line end";
+    let description = "wrote a message without a line end";
     let fix = "end each message with a newline (\\n)";
-    Some(Mistake::new(node, deed, fix).shown_by(&excerpt(rest)))
+    Some(Mistake::new(node, description, fix).with_line(&excerpt(rest)))
 }
 
 /// Waits for a successful reply to a client. Errors do not count, since the end of input makes pending calls fail.

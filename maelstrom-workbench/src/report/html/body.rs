@@ -11,7 +11,7 @@ use serde::{
 use super::{compact_json::compact_json, text};
 use crate::base::{
     envelope::{Envelope, Text},
-    journal::{Clues, RELIABLE, types_in},
+    journal::{KindFields, RELIABLE, types_in},
     keyed::KEY_OF_LOAD,
 };
 
@@ -72,11 +72,11 @@ impl<'l> Line<'l> {
         let Some(json) = self.field("type") else { return NO_TYPE.to_owned() };
         let mut kind: Cow<'_, str> = serde_json::from_str(json).unwrap_or(json.into());
 
-        let mut clues = Clues::default();
+        let mut kind_fields = KindFields::default();
         for (name, value) in &self.body.0 {
-            clues.take(name, value.get());
+            kind_fields.take(name, value.get());
         }
-        clues.add_variants([&self.src, &self.dest], &mut kind);
+        kind_fields.add_variants([&self.src, &self.dest], &mut kind);
 
         if kind == RELIABLE
             && let Some(types) = self.field("messages").and_then(types_in)

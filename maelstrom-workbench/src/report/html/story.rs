@@ -60,8 +60,8 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
 
 /// Returns the entries of the story, and the operations that show the failure, for which it may have had no room.
 fn told_steps(run: &Run, data: &ReportData) -> Vec<StoryStep> {
-    let telling = if data.info.shrunk.is_some() { Telling::Shrunk } else { Telling::Excerpt };
-    let mut entries = if run.has_story() { run.story_entries(telling) } else { Vec::new() };
+    let extent = if data.info.shrunk.is_some() { Telling::Shrunk } else { Telling::Excerpt };
+    let mut entries = if run.has_story() { run.story_entries(extent) } else { Vec::new() };
 
     let mut needed = data.evidence[data.evidence.len().saturating_sub(MAX_EVIDENCE)..].to_vec();
     needed.extend(clues::stale_write(data));
@@ -70,7 +70,7 @@ fn told_steps(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     }
     for index in needed {
         if entries.iter().all(|entry| entry.target != StoryTarget::Operation(index)) {
-            entries.extend(run.operation_entry(index, telling));
+            entries.extend(run.operation_entry(index, extent));
         }
     }
 

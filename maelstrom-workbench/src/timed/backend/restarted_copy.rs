@@ -9,7 +9,7 @@ use crate::harness::{
 
 impl<'h> SimulatedBackend<'h> {
     /// Keeps the inputs of the node, to compare it with copies at the end.
-    pub(crate) fn keep_lives(&mut self, create: CreateEngine<'h>) {
+    pub(crate) fn keep_incarnations(&mut self, create: CreateEngine<'h>) {
         let slot = &mut self.nodes[0];
 
         slot.past = Some(NodePast::new(slot.start(0)));
@@ -19,7 +19,7 @@ impl<'h> SimulatedBackend<'h> {
     pub(super) fn check_restarted_copies(&mut self) {
         let recording = &mut self.cluster.recording;
         let Some(mut copies) = self.copies.take().filter(|_| !recording.has_problems()) else { return };
-        copies.lives.extend(self.nodes[0].past.clone());
+        copies.incarnations.extend(self.nodes[0].past.clone());
 
         match without_messages(|| copies.check()) {
             Ok(warnings) => {

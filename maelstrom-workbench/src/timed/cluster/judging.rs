@@ -20,17 +20,17 @@ use crate::{
 };
 
 /// What the verdict needs to know of the cluster at the end of its run.
-pub(super) struct Aftermath {
+pub(super) struct EndState {
     /// Whether nothing excuses a node that does not serve.
     was_undisturbed: bool,
     running: BTreeSet<usize>,
-    circling: Option<String>,
+    loop_warning: Option<String>,
     unused_faults: Vec<Diagnostic>,
     /// The objection to nodes that have answered no repetition.
     pub(super) silence: Option<CheckResult>,
 }
 
-impl Aftermath {
+impl EndState {
     pub(super) fn of(cluster: &Cluster<'_>) -> Self {
         let Cluster { config, nodes, transport, faults, .. } = cluster;
 
@@ -38,7 +38,7 @@ impl Aftermath {
             // Like a fault, a drawn argument can explain any error or wait, such as a poll of a queue that nobody fills.
             was_undisturbed: cluster.was_undisturbed() && cluster.main_phase.derived.is_none(),
             running: nodes.up.clone(),
-            circling: transport.circling.warning(cluster.run(), &transport.network),
+            loop_warning: transport.loop_detector.warning(cluster.run(), &transport.network),
             unused_faults: faults.unused(config, &nodes.roster, &transport.network),
             silence: None,
         }
@@ -58,8 +58,8 @@ impl Run {
         unmet: &[PropertyViolation],
     ) -> Self {
         let is_interrupted = cluster.is_interrupted();
-        let Aftermath { was_undisturbed, running, circling, unused_faults, silence } =
-            cluster.aftermath.take().unwrap_or_else(|| Aftermath::of(&cluster));
+        let EndState { was_undisturbed, running, loop_warning, unused_faults, silence } =
+            cluster.end_state.take().unwrap_or_else(|| EndState::of(&cluster));
         let Cluster { config, workload, phases, clients, mut mistakes, mut recording, .. } = cluster;
 
         let mut checks = checks.interrupted(is_interrupted);
@@ -110,7 +110,7 @@ impl Run {
             .problems
             .iter()
             .any(|problem| matches!(problem.kind, DiagnosticKind::Limit(Limit::Messages | Limit::Memory)));
-        if let Some(text) = circling.filter(|_| !is_at_limit) {
+        if let Some(text) = loop_warning.filter(|_| !is_at_limit) {
             // The message loop also explains the timeouts that would suggest a deadlock, so they get no
             // warning of their own.
             warnings.push(Diagnostic::new(DiagnosticKind::Stall, text));
@@ -133,7 +133,7 @@ impl Run {
 
         let outdated =
             |text| Diagnostic::new(DiagnosticKind::OutdatedSchedule, text).with_severity(Severity::Note);
-        warnings.extend(clients.replies.misfits().into_iter().map(outdated));
+        warnings.extend(clients.replies.mismatches().into_iter().map(outdated));
 
         let maelstrom_would = recording.maelstrom_would.into_iter().collect();
 

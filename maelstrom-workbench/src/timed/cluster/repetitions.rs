@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use super::{BackendAction, Cluster, judging::Aftermath, phases::Phase, recording::Recording};
+use super::{BackendAction, Cluster, judging::EndState, phases::Phase, recording::Recording};
 use crate::{
     Value,
     base::random::Streams,
@@ -90,7 +90,7 @@ impl Cluster<'_> {
             return false;
         }
 
-        self.aftermath = Some(Aftermath::of(self));
+        self.end_state = Some(EndState::of(self));
         let unobserved = ClusterOptions { observer: None, journal: false, ..self.config.clone() };
         let mut scratch = Recording::new(&unobserved);
         scratch.now = self.now();
@@ -125,7 +125,7 @@ impl Cluster<'_> {
         self.phases.current = Phase::Done;
 
         let silence = self.unserved.result(&self.config.nodes, tries, time).filter(|_| is_over);
-        self.aftermath.as_mut().expect("they have begun with it").silence = silence;
+        self.end_state.as_mut().expect("they have begun with it").silence = silence;
     }
 
     /// Returns the time of the next step, given that of the next try.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Cluster,
-    clients::{NextMove, PatientCall, Pending, Receipt, RequestHeader, Requester},
+    clients::{CallWithOptions, NextMove, Pending, Receipt, RequestHeader, Requester},
     phases::Phase,
     transport::MAX_KEPT_BYTES,
 };
@@ -154,7 +154,7 @@ impl Cluster<'_> {
                 if is_restart {
                     self.note_if_all_are_up();
                 }
-                if self.clients.is_patient && self.is_recovering() {
+                if self.clients.allows_slow_starts && self.is_recovering() {
                     // A slow restart must not use up the time in which the node has to catch up.
                     self.phases.current = Phase::Recovering { since: self.now() };
                 }
@@ -188,8 +188,8 @@ impl Cluster<'_> {
         match Sending::detach(&mut op) {
             None => self.attempt(worker, op, None),
             Some(Sending::OneWay) => self.send_one_way(worker, &op),
-            Some(Sending::Call(patience)) => {
-                let call = PatientCall::new(op.clone(), patience);
+            Some(Sending::Call(call_options)) => {
+                let call = CallWithOptions::new(op.clone(), call_options);
                 self.attempt(worker, op, Some(call));
             }
         }
@@ -203,7 +203,7 @@ impl Cluster<'_> {
     }
 
     /// Begins an operation of the history, or continues one that has a key.
-    fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
+    fn attempt(&mut self, worker: usize, op: Op, call: Option<CallWithOptions>) {
         self.main_phase.occupy(worker);
 
         let next = self.clients.workers[worker].invoke(

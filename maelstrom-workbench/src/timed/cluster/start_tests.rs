@@ -48,7 +48,7 @@ fn slow_start(options: ClusterOptions, is_busy: bool, seconds: &[u64]) -> (Run, 
     const STEP: Duration = Duration::from_millis(250);
 
     let mut cluster = Cluster::new(options, &Broadcast);
-    cluster.be_patient_with_starts();
+    cluster.allow_slow_starts();
     cluster.start();
 
     let (mut now, mut actions, mut delays) = (secs(0), Vec::new(), seconds.iter());
@@ -76,7 +76,7 @@ fn slow_start(options: ClusterOptions, is_busy: bool, seconds: &[u64]) -> (Run, 
         }
 
         now += STEP;
-        cluster.excuse_starts(if is_busy { STEP } else { secs(0) });
+        cluster.extend_start_timeouts(if is_busy { STEP } else { secs(0) });
     }
     (Run::judge(cluster, &Options::default()), replied_at)
 }

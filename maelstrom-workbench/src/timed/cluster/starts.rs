@@ -15,8 +15,8 @@ const MAX_START: Duration = Duration::from_secs(120);
 
 impl Cluster<'_> {
     /// Applies this rule to the run.
-    pub(crate) fn be_patient_with_starts(&mut self) {
-        self.clients.is_patient = !self.config.compat;
+    pub(crate) fn allow_slow_starts(&mut self) {
+        self.clients.allows_slow_starts = !self.config.compat;
     }
 
     /// Whether a node has yet to answer a request of its handshake.
@@ -31,7 +31,7 @@ impl Cluster<'_> {
     }
 
     /// Gives the nodes that are starting this much more time.
-    pub(crate) fn excuse_starts(&mut self, time: Duration) {
+    pub(crate) fn extend_start_timeouts(&mut self, time: Duration) {
         for request in self.clients.requests.handshakes().collect::<Vec<_>>() {
             let timeout_at = (request.timeout_at + time).min(request.sent + MAX_START);
             self.clients.requests.insert(Pending { timeout_at, ..request });
@@ -59,8 +59,13 @@ impl Cluster<'_> {
         if let Requester::Handshake(node, _) = request.requester
             && request.timeout_at == request.sent + MAX_START
         {
-            let deed = "had not started after two minutes, in which nodes computed or waited for a processor";
-            self.mistake(Mistake::new(node, deed, "look for an endless loop, or close other programs"));
+            let description =
+                "had not started after two minutes, in which nodes computed or waited for a processor";
+            self.mistake(Mistake::new(
+                node,
+                description,
+                "look for an endless loop, or close other programs",
+            ));
         }
     }
 }

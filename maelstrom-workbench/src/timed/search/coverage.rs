@@ -38,7 +38,7 @@ pub struct Coverage {
     pub(crate) guided_steps: Option<u64>,
     pub(crate) guided_early_ends: EarlyEnds,
     /// The number of excused runs, by what has failed in them. They cover nothing.
-    excused: BTreeMap<String, usize>,
+    discounted: BTreeMap<String, usize>,
     pub(crate) early_ends: EarlyEnds,
 }
 
@@ -88,13 +88,13 @@ impl Coverage {
         self.handlers.add(handlers);
     }
 
-    pub(super) fn add_excused(&mut self, expectation: String) {
-        *self.excused.entry(expectation).or_default() += 1;
+    pub(super) fn add_discounted(&mut self, expectation: String) {
+        *self.discounted.entry(expectation).or_default() += 1;
     }
 
     /// Returns a sentence for each expectation whose failures were excused.
-    pub(crate) fn excused(&self) -> impl Iterator<Item = String> {
-        self.excused.iter().map(|(expectation, runs)| {
+    pub(crate) fn discounted(&self) -> impl Iterator<Item = String> {
+        self.discounted.iter().map(|(expectation, runs)| {
             let runs = format::count(*runs, "varied run");
             format!("the search skipped {runs} in which {expectation} failed, since that may have been due to their load")
         })
@@ -104,11 +104,11 @@ impl Coverage {
     pub fn summary(&self) -> String {
         let skipped =
             (self.skipped_runs > 0).then(|| format!("{} more had an unknown verdict", self.skipped_runs));
-        let excused = self.excused.values().sum::<usize>();
-        let excused =
-            (excused > 0).then(|| format!("{excused} more failed under another load than the test's"));
+        let discounted = self.discounted.values().sum::<usize>();
+        let discounted =
+            (discounted > 0).then(|| format!("{discounted} more failed under another load than the test's"));
 
-        let others: Vec<String> = skipped.into_iter().chain(excused).collect();
+        let others: Vec<String> = skipped.into_iter().chain(discounted).collect();
         let but = if others.is_empty() { "" } else { ", but " };
         format!("no failure in {} runs{but}{}", self.judged_runs() - self.skipped_runs, others.join(" and "))
     }
@@ -218,7 +218,7 @@ impl fmt::Display for Coverage {
             write!(f, "\nin the guided phase, {ended}")?;
         }
         for line in
-            self.early_ends.describe("run").into_iter().chain(self.excused()).chain(self.handlers.lines())
+            self.early_ends.describe("run").into_iter().chain(self.discounted()).chain(self.handlers.lines())
         {
             write!(f, "\n{line}")?;
         }

@@ -3,8 +3,8 @@
 use std::{collections::BTreeSet, io};
 
 use super::{
-    Attempt, Coverage, Found, RUNS_PER_ROUND, Rounds, excuses::Excuse, is_wrong, progress,
-    skipped::SkippedRuns,
+    Attempt, Coverage, Found, RUNS_PER_ROUND, Rounds, discounted_failures::DiscountedFailure, is_wrong,
+    progress, skipped::SkippedRuns,
 };
 use crate::{
     base::{clock::AwakeInstant, progress::ProgressLines},
@@ -120,7 +120,7 @@ impl Findings {
         spec: StrategySpec,
         run: Attempt,
         config: ClusterOptions,
-        excuse: Option<Excuse>,
+        discounted: Option<DiscountedFailure>,
     ) {
         if run.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::Interrupted) {
             self.is_interrupted = true;
@@ -131,7 +131,7 @@ impl Findings {
         let strategy = spec.strategy;
         if place.is_extra() {
             return match &run {
-                Ok(_) if excuse.is_some() => self.coverage.skip_short_run(),
+                Ok(_) if discounted.is_some() => self.coverage.skip_short_run(),
                 Ok((run, transcript)) if !is_wrong(run, false) && spec.is_branch() => {
                     self.coverage.add_branch(run, transcript);
                 }
@@ -145,11 +145,11 @@ impl Findings {
         self.runs += 1;
 
         let is_as_given = spec.is_plain();
-        let is_excused = excuse.is_some();
+        let is_discounted = discounted.is_some();
 
         let rank = match &run {
-            Ok(_) if excuse.as_ref().is_some_and(|excuse| excuse.is_doubtful) => Rank::Doubtful,
-            Ok(_) if is_excused => Rank::Unknown,
+            Ok(_) if discounted.as_ref().is_some_and(|discounted| discounted.is_doubtful) => Rank::Doubtful,
+            Ok(_) if is_discounted => Rank::Unknown,
             Ok((run, transcript)) if !is_wrong(run, is_as_given) => {
                 self.coverage.add(strategy.name, run, transcript);
                 self.timers.add_run(run);
@@ -170,17 +170,17 @@ impl Findings {
         };
 
         self.gaps.extend(run.iter().flat_map(|(run, _)| run.gaps().cloned()));
-        match excuse {
-            Some(Excuse { is_doubtful: false, .. }) if spec.is_short() => {
+        match discounted {
+            Some(DiscountedFailure { is_doubtful: false, .. }) if spec.is_short() => {
                 self.coverage.skip_short_run();
             }
-            Some(excuse) => self.coverage.add_excused(excuse.expectation),
+            Some(discounted) => self.coverage.add_discounted(discounted.expectation),
             None => {}
         }
         if let (Rank::Stalled | Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
         }
-        if let (Rank::Unknown, Ok((run, _)), false) = (rank, &run, is_excused) {
+        if let (Rank::Unknown, Ok((run, _)), false) = (rank, &run, is_discounted) {
             self.coverage.skipped_runs += 1;
             if [PLAIN, SWARM].contains(&strategy) {
                 self.skipped.add(place.number, spec.to_string(), run);
@@ -218,7 +218,7 @@ impl Findings {
 
         let skipped = if rank == Rank::Failure { SkippedRuns::default() } else { skipped };
         if rank != Rank::Failure {
-            run.remark(coverage.excused());
+            run.remark(coverage.discounted());
             run.retain_warnings(|warning| !gaps.contains(warning));
             run.warn(gaps);
             timers.write_to(&mut run);

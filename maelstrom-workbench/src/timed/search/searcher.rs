@@ -14,7 +14,7 @@ use std::{
 use super::{
     Attempt, Found, Rounds, Search,
     corpus::{Corpus, Trunk},
-    excuses::Excuse,
+    discounted_failures::DiscountedFailure,
     findings::{Findings, Place, RunKind},
     is_wrong,
     short_runs::{self, Allowance},
@@ -254,7 +254,7 @@ impl<'s> Searcher<'s> {
         sampling.variation.skips_recovery = self.search.has_invariants
             && matches!(place.kind, RunKind::Branch(number) if !number.is_multiple_of(BRANCHES_PER_RECOVERY));
 
-        let (mut excuse, mut moments) = (None, Vec::new());
+        let (mut discounted, mut moments) = (None, Vec::new());
         let attempt = without_messages(|| {
             let skips_recovery = sampling.variation.skips_recovery;
             let (mut run, mut transcript) = make_run(sampling)?;
@@ -269,14 +269,16 @@ impl<'s> Searcher<'s> {
             self.time_scales.get_or_init(|| TimeScales::estimate(feedback.timer_lengths, self.given));
             let own_load = self.own_load.get_or_init(|| run.schedule.clone());
 
-            if spec.is_short() && short_runs::excuse_shortness(&mut run, &mut varied, self.given, make_run)? {
-                excuse = Some(Excuse::of_shortness());
+            if spec.is_short()
+                && short_runs::discount_if_too_short(&mut run, &mut varied, self.given, make_run)?
+            {
+                discounted = Some(DiscountedFailure::of_short_run());
             } else if !spec.is_plain() {
-                excuse = Excuse::apply(&mut run, self.given, &mut varied, own_load, make_run)?;
+                discounted = DiscountedFailure::apply(&mut run, self.given, &mut varied, own_load, make_run)?;
             }
 
             // The branches of an excused run would mostly be excused too.
-            if excuse.is_none() {
+            if discounted.is_none() {
                 moments = feedback.moments;
             }
             Ok((run, transcript))
@@ -288,7 +290,7 @@ impl<'s> Searcher<'s> {
             Trunk { spec: StrategySpec { time_scale, ..spec.clone() }, seed, moments }
         });
 
-        self.findings().add(place, spec, attempt, varied, excuse);
+        self.findings().add(place, spec, attempt, varied, discounted);
         Outcome { steps: cost.get(), trunks: trunk.into_iter().collect() }
     }
 

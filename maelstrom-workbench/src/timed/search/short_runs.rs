@@ -115,7 +115,7 @@ pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
 
 /// Makes a wrong short run unknown, unless it is also wrong with the test's whole time, behind its steps or in front of them.
 /// A cluster may need time to start, but gets no more time to recover than the test gives. Returns whether the run is excused.
-pub(super) fn excuse_shortness(
+pub(super) fn discount_if_too_short(
     run: &mut Run,
     short: &mut ClusterOptions,
     given: &ClusterOptions,

@@ -12,7 +12,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// A message between two nodes, when it is sent or when it arrives.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Sighting {
+pub(super) struct ObservedMessage {
     pub(super) time: Duration,
     /// The node at which it was seen, and the one at the other end.
     pub(super) node: usize,
@@ -26,10 +26,10 @@ pub(super) struct News {
     /// The last time of each link and kind.
     last: HashMap<(usize, usize, u64), Duration, FixedState>,
     /// The news of each node, oldest first.
-    by_node: HashMap<usize, Vec<Sighting>, FixedState>,
+    by_node: HashMap<usize, Vec<ObservedMessage>, FixedState>,
 }
 
-impl Sighting {
+impl ObservedMessage {
     pub(super) fn new(time: Duration, node: usize, peer: usize, line: &str) -> Self {
         Self { time, node, peer, kind: hash(message_kind(line).as_bytes()) }
     }
@@ -42,7 +42,7 @@ impl Sighting {
 
 impl News {
     /// Notes a message. Returns whether it is news.
-    pub(super) fn add(&mut self, message: Sighting, controls: &Controls<'_>) -> bool {
+    pub(super) fn add(&mut self, message: ObservedMessage, controls: &Controls<'_>) -> bool {
         let previous = self.last.insert((message.node, message.peer, message.kind), message.time);
         let is_news = previous.is_none_or(|previous| message.time > previous + controls.scaled(PAUSE));
 
@@ -53,12 +53,12 @@ impl News {
     }
 
     /// Returns the earlier times at which this kind was news at the same node.
-    pub(super) fn earlier_times(&self, message: &Sighting) -> Vec<Duration> {
+    pub(super) fn earlier_times(&self, message: &ObservedMessage) -> Vec<Duration> {
         let same = self.at(message.node).filter(|other| other.kind == message.kind);
         same.map(|other| other.time).filter(|time| *time < message.time).collect()
     }
 
-    pub(super) fn at(&self, node: usize) -> impl Iterator<Item = &Sighting> {
+    pub(super) fn at(&self, node: usize) -> impl Iterator<Item = &ObservedMessage> {
         self.by_node.get(&node).into_iter().flatten()
     }
 }

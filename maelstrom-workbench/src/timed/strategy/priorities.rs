@@ -9,7 +9,7 @@ use std::{collections::BTreeSet, time::Duration};
 use super::{
     Conditions, Controls, Named, Offer, Stimulus, Strategy, Test,
     controls::DOWNTIME,
-    news::{News, Sighting},
+    news::{News, ObservedMessage},
 };
 use crate::{
     base::random::Stream,
@@ -30,7 +30,7 @@ struct Priorities {
     /// The probability that the node with the highest priority restarts at that point.
     restarts: f64,
     /// The longest stage. Protocols differ in their time-outs.
-    patience: Duration,
+    max_stage_length: Duration,
     /// The nodes, with the highest priority first.
     ranking: Vec<usize>,
     stage: Stage,
@@ -59,7 +59,7 @@ fn draw(random: &mut Stream) -> Box<dyn Strategy> {
     Box::new(Priorities {
         depth: random.one_of(&[3, 5]),
         restarts: random.one_of(&[0.0, 0.5]),
-        patience: Duration::from_millis(random.one_of(&[1_500, 3_000])),
+        max_stage_length: Duration::from_millis(random.one_of(&[1_500, 3_000])),
         ..Priorities::default()
     })
 }
@@ -83,10 +83,10 @@ impl Strategy for Priorities {
                 self.start_over(busiest, controls);
             }
             Stimulus::Message { node, peer, line } => {
-                self.send(Sighting::new(now, node, peer, line), controls);
+                self.send(ObservedMessage::new(now, node, peer, line), controls);
             }
             Stimulus::Arrival { node, peer, line } => {
-                self.arrive(Sighting::new(now, node, peer, line), controls);
+                self.arrive(ObservedMessage::new(now, node, peer, line), controls);
             }
             Stimulus::Success { node, is_write } => self.serve(node, is_write, controls),
             Stimulus::Denial { node } => self.serve(node, false, controls),
@@ -112,7 +112,7 @@ impl Strategy for Priorities {
 }
 
 impl Priorities {
-    fn send(&mut self, message: Sighting, controls: &mut Controls<'_>) {
+    fn send(&mut self, message: ObservedMessage, controls: &mut Controls<'_>) {
         let is_news = self.sent.add(message, controls);
 
         if is_news && matches!(self.stage, Stage::Attempt) && self.minority().contains(&message.node) {
@@ -125,7 +125,7 @@ impl Priorities {
         }
     }
 
-    fn arrive(&mut self, message: Sighting, controls: &mut Controls<'_>) {
+    fn arrive(&mut self, message: ObservedMessage, controls: &mut Controls<'_>) {
         if !self.arrived.add(message, controls) {
             return;
         }
@@ -178,7 +178,7 @@ impl Priorities {
     /// Cuts off the nodes that now have the lowest priorities, as far as they tolerate it.
     fn begin(&mut self, stage: Stage, controls: &mut Controls<'_>) {
         self.stage = stage;
-        let max_length = controls.scaled(self.patience);
+        let max_length = controls.scaled(self.max_stage_length);
         self.deadline = controls.now() + max_length;
         controls.set_alarm_after(max_length);
 

@@ -63,7 +63,7 @@ pub(crate) struct LoopOptions {
     pub(crate) has_scripts: bool,
 }
 
-pub(crate) struct CirclingWatch {
+pub(crate) struct LoopDetector {
     options: LoopOptions,
     chains: Chains,
     /// The ids of the messages from which on each kind of growth is checked again.
@@ -79,7 +79,7 @@ struct Survivors<'w> {
     chains: &'w Chains,
 }
 
-impl CirclingWatch {
+impl LoopDetector {
     pub(crate) fn new(options: LoopOptions) -> Self {
         Self { options, chains: Chains::default(), next_multiplying_check: 0, next_count: 0 }
     }
@@ -139,7 +139,7 @@ impl CirclingWatch {
 
         // Clients can keep a few exchanges busy, but not more and more of them.
         if !survivors.outnumber_tokens(nodes) {
-            survivors.heads.retain(|(hop, _)| circles_by_itself(&self.chains, hop));
+            survivors.heads.retain(|(hop, _)| loops_by_itself(&self.chains, hop));
         }
         if self.options.has_scripts || !survivors.follow_operations(nodes) {
             // Even one chain is no token if its client has waited in vain.
@@ -281,7 +281,7 @@ impl<'w> Survivors<'w> {
 }
 
 /// Whether a chain circles, and not just because clients keep it busy, as they do a leader and its follower.
-fn circles_by_itself(chains: &Chains, hop: &Hop) -> bool {
+fn loops_by_itself(chains: &Chains, hop: &Hop) -> bool {
     let requests = chains.requests - hop.origin.requests;
     chains.cycle_near(hop).is_some_and(|cycle| cycle.len() > 2 || hop.depth / HOPS_PER_REQUEST >= requests)
 }

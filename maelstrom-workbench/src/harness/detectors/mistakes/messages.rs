@@ -18,9 +18,9 @@ pub(super) fn check_error_code(node: usize, body: &Value) -> Option<Mistake> {
         return None;
     }
 
-    let deed = "replied with an error that has no integer `code`, so its operation may have happened";
+    let description = "replied with an error that has no integer `code`, so its operation may have happened";
     let fix = "add one of Maelstrom's error codes, such as 20 for a key that does not exist";
-    Some(Mistake::new(node, deed, fix))
+    Some(Mistake::new(node, description, fix))
 }
 
 /// Returns what is wrong with a request to a service, and the fix. Services take a missing field for null, and ignore an

@@ -18,7 +18,7 @@ use crate::{
 pub(crate) struct Mistake {
     node: usize,
     /// What it did, as the rest of a sentence: `replied without an id`.
-    deed: String,
+    description: String,
     /// What to do instead. Of the mistakes with the same fix, the first is reported.
     fix: &'static str,
     /// The beginning of a line that shows it.
@@ -29,16 +29,23 @@ pub(crate) struct Mistake {
 }
 
 impl Mistake {
-    pub(crate) fn new(node: usize, deed: impl Into<String>, fix: &'static str) -> Self {
-        Self { node, deed: deed.into(), fix, line: None, unanswered: None, time: Duration::ZERO }
+    pub(crate) fn new(node: usize, description: impl Into<String>, fix: &'static str) -> Self {
+        Self {
+            node,
+            description: description.into(),
+            fix,
+            line: None,
+            unanswered: None,
+            time: Duration::ZERO,
+        }
     }
 
-    pub(crate) fn shown_by(self, line: &str) -> Self {
-        self.quoting(as_written(line))
+    pub(crate) fn with_line(self, line: &str) -> Self {
+        self.with_shortened_line(as_written(line))
     }
 
-    /// Like [`shown_by`](Self::shown_by), for a line that is already [as written](as_written).
-    pub(super) fn quoting(self, line: String) -> Self {
+    /// Like [`with_line`](Self::with_line), for a line that is already [as written](as_written).
+    pub(super) fn with_shortened_line(self, line: String) -> Self {
         Self { line: Some(line), ..self }
     }
 
@@ -53,7 +60,7 @@ impl Mistake {
 
     /// Returns the deed and the fix, as the rest of a sentence about the node.
     pub(crate) fn advice(&self) -> String {
-        format!("{}: {}", self.deed, self.fix)
+        format!("{}: {}", self.description, self.fix)
     }
 
     pub(super) fn is_same_kind(&self, other: &Self) -> bool {

@@ -127,7 +127,7 @@ impl Mistakes {
     /// Examines a reply that has completed a request.
     pub(crate) fn check_error_code(&mut self, message: ClientMessage<'_>, body: &Value) {
         if let Some(mistake) = messages::check_error_code(message.node, body) {
-            self.add(message.time, mistake.shown_by(message.line));
+            self.add(message.time, mistake.with_line(message.line));
         }
     }
 
@@ -145,7 +145,7 @@ impl Mistakes {
         let (node, service) = (message.src.0, network.name(message.dest));
         self.silence.called_service(node, service);
         if let Some(mistake) = messages::check_service_request(node, service, body) {
-            self.add(now, mistake.shown_by(&message.line));
+            self.add(now, mistake.with_line(&message.line));
         }
     }
 
@@ -158,7 +158,7 @@ impl Mistakes {
         names: &[String],
     ) {
         if let Some(mistake) = self.peer_calls.check(node, dest, line, names) {
-            self.add(now, mistake.shown_by(line));
+            self.add(now, mistake.with_line(line));
         }
     }
 }

@@ -63,11 +63,15 @@ impl PeerCalls {
         let to = &names[dest];
 
         let mistake = if callers.contains(&dest) && !has_integer(&body, "in_reply_to") {
-            let deed = format!("answered a `{request}` of {to} without an integer `in_reply_to`");
-            Mistake::new(node, deed, "if the caller waits for this reply, copy its `msg_id` to `in_reply_to`")
+            let description = format!("answered a `{request}` of {to} without an integer `in_reply_to`");
+            Mistake::new(
+                node,
+                description,
+                "if the caller waits for this reply, copy its `msg_id` to `in_reply_to`",
+            )
         } else if dest == node && !callers.is_empty() && !callers.contains(&node) {
-            let deed = format!("sent its reply to another node's `{request}` to itself");
-            Mistake::new(node, deed, "the `dest` of a reply is the `src` of its request")
+            let description = format!("sent its reply to another node's `{request}` to itself");
+            Mistake::new(node, description, "the `dest` of a reply is the `src` of its request")
         } else {
             return None;
         };

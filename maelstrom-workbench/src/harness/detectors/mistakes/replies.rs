@@ -75,9 +75,9 @@ impl Replies {
         let repeats_id =
             matches!(flaw, Flaw::OtherId(id) if id > 0 && id.unsigned_abs() <= state.last_msg_id);
         if !message.is_after_fault && repeats_id && self.second_reply.is_none() {
-            let deed = format!("replied to a request of {} that had its reply", network.name(client));
+            let description = format!("replied to a request of {} that had its reply", network.name(client));
             let fix = "only the first reply counts, so return after sending it";
-            self.second_reply = Some(Mistake::new(node, deed, fix).shown_by(line));
+            self.second_reply = Some(Mistake::new(node, description, fix).with_line(line));
         }
 
         self.record_stray(message, flaw, state);
@@ -90,8 +90,9 @@ impl Replies {
             line.contains("init_ok") && body_of(line).is_some_and(|body| type_of(&body) == Some("init_ok"));
 
         if is_init_ok && !self.answered_inits.insert((node, client)) && !message.is_after_fault {
-            let deed = "answered its `init` twice, after which Maelstrom may stop reading it".to_owned();
-            let mistake = Mistake::new(node, deed, "send one `init_ok`").shown_by(line);
+            let description =
+                "answered its `init` twice, after which Maelstrom may stop reading it".to_owned();
+            let mistake = Mistake::new(node, description, "send one `init_ok`").with_line(line);
             self.second_reply.get_or_insert(mistake);
         }
     }
@@ -116,8 +117,8 @@ impl Replies {
         let RequestHeader { client, node, msg_id } = header;
         let stray = self.strays.meant_for(client, node, requested)?;
 
-        let (deed, fix) = describe(stray, client, msg_id, network);
-        let mistake = Mistake::new(stray.node, deed, fix).quoting(stray.line.clone());
+        let (description, fix) = describe(stray, client, msg_id, network);
+        let mistake = Mistake::new(stray.node, description, fix).with_shortened_line(stray.line.clone());
 
         // An id that is merely another one can be that of a repeated reply, while this request had no reply for a good reason.
         let may_be_repeated = matches!(stray.flaw, Flaw::OtherId(id) if id > 0 && id.unsigned_abs() < msg_id)

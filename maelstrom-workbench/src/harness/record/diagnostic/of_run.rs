@@ -40,7 +40,7 @@ impl Run {
     }
 
     /// Returns the problem that a search has not counted, since the load that it chose may be the cause.
-    pub(crate) fn excused_problem(&self) -> Option<&Diagnostic> {
+    pub(crate) fn discounted_problem(&self) -> Option<&Diagnostic> {
         self.remarks.iter().find(|it| it.severity == Severity::Note && it.kind.is_of_test())
     }
 

@@ -93,7 +93,7 @@ impl Telling {
 
 impl Run {
     /// Returns the [steps](Self::told_steps), and the [conclusions](Self::conclusions) of these reasons.
-    pub(crate) fn story(&self, telling: Telling, reasons: &[Reason]) -> Vec<String> {
+    pub(crate) fn story(&self, extent: Telling, reasons: &[Reason]) -> Vec<String> {
         let mut conclusions = Vec::new();
         for (number, text) in self.conclusions(reasons).iter().enumerate() {
             let word = if number == 0 { "so" } else { "and" };
@@ -101,22 +101,22 @@ impl Run {
         }
 
         let taken = conclusions.len() + self.unseen_errors().count();
-        [self.lines_of_steps(telling, taken), conclusions].concat()
+        [self.lines_of_steps(extent, taken), conclusions].concat()
     }
 
     /// Returns the steps of the [story](Self::story) in the order of time, with those for which a screen has no room.
-    pub(crate) fn story_entries(&self, telling: Telling) -> Vec<Entry> {
+    pub(crate) fn story_entries(&self, extent: Telling) -> Vec<Entry> {
         if !self.trace_steps.is_empty() {
             return self.trace_entries();
         }
 
         // The failure of a shrunk run needs all faults that it has kept.
-        let max_faults = if telling == Telling::Shrunk { usize::MAX } else { telling.max_steps_of_faults() };
+        let max_faults = if extent == Telling::Shrunk { usize::MAX } else { extent.max_steps_of_faults() };
         let statuses = Statuses::of(self);
-        let steps = self.steps(telling, max_faults, &statuses);
+        let steps = self.steps(extent, max_faults, &statuses);
 
         // A message comes before the status that it has changed.
-        let mut entries = self.ending(telling, steps.length()).map_or_default(|it| it.messages);
+        let mut entries = self.ending(extent, steps.length()).map_or_default(|it| it.messages);
         entries.extend(steps.entries(&statuses, Detail::Full));
         entries.extend(self.recovery_entry());
         entries.compact_sort_by_key(|entry| entry.time);
@@ -124,9 +124,9 @@ impl Run {
     }
 
     /// Returns the entry of the operation whose invocation has this index.
-    pub(crate) fn operation_entry(&self, index: usize, telling: Telling) -> Option<Entry> {
+    pub(crate) fn operation_entry(&self, index: usize, extent: Telling) -> Option<Entry> {
         let invocation = &self.history.outline().operations()[self.history.position(index)?];
-        let text = self.describe_operation(invocation, telling);
+        let text = self.describe_operation(invocation, extent);
 
         Some(Entry::new(invocation.time, text, StoryTarget::Operation(index)))
     }
@@ -142,7 +142,7 @@ impl Run {
     /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
     #[doc(hidden)]
     pub fn has_story(&self) -> bool {
-        self.verdict() == Verdict::Invalid || self.excused_problem().is_some() || self.has_failing_check()
+        self.verdict() == Verdict::Invalid || self.discounted_problem().is_some() || self.has_failing_check()
     }
 
     /// Returns the lines that name the errors within nodes, and what was not simulated.
@@ -154,28 +154,28 @@ impl Run {
     /// Returns a line for each operation, each fault and the changes of status between them, in the order of time. If some are left
     /// out, the first line counts them. The last messages of a long run follow, if it has its journal.
     #[doc(hidden)]
-    pub fn told_steps(&self, telling: Telling) -> Vec<String> {
-        self.lines_of_steps(telling, 0)
+    pub fn told_steps(&self, extent: Telling) -> Vec<String> {
+        self.lines_of_steps(extent, 0)
     }
 
     /// `taken` is the number of other lines on the screen.
-    fn lines_of_steps(&self, telling: Telling, taken: usize) -> Vec<String> {
+    fn lines_of_steps(&self, extent: Telling, taken: usize) -> Vec<String> {
         let statuses = Statuses::of(self);
-        let steps = self.steps(telling, telling.max_steps_of_faults(), &statuses);
-        let ending = self.ending(telling, steps.length()).map_or_default(|ending| ending.lines());
+        let steps = self.steps(extent, extent.max_steps_of_faults(), &statuses);
+        let ending = self.ending(extent, steps.length()).map_or_default(|ending| ending.lines());
 
         let max_lines = MAX_LINES.saturating_sub(taken + ending.len()).max(MIN_LINES_OF_STEPS);
         [steps.into_lines(&statuses, max_lines), ending].concat()
     }
 
-    fn steps(&self, telling: Telling, max_faults: usize, statuses: &Statuses<'_>) -> Steps {
-        let (operations_until, faults_until) = match telling {
+    fn steps(&self, extent: Telling, max_faults: usize, statuses: &Statuses<'_>) -> Steps {
+        let (operations_until, faults_until) = match extent {
             // Final reads follow a panic, and explain nothing about it.
             Telling::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
             Telling::Shrunk => (u64::MAX, u64::MAX),
             Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
         };
-        let (mut told, further_operations) = self.operation_steps(operations_until, telling);
+        let (mut told, further_operations) = self.operation_steps(operations_until, extent);
         let (faults, further_faults) = self.fault_steps(faults_until, max_faults, statuses);
 
         told.extend(faults);
@@ -183,7 +183,7 @@ impl Run {
         let mut steps = Steps { told, hit_messages: Vec::new(), further_operations, further_faults };
 
         // A long run ends with its last messages instead.
-        if telling == Telling::Shrunk && steps.length() <= MAX_SHORT_RUN {
+        if extent == Telling::Shrunk && steps.length() <= MAX_SHORT_RUN {
             steps.hit_messages = self.hits_of_lasting_faults();
         }
         steps
@@ -232,7 +232,7 @@ impl Run {
 
     /// Returns when the first problem occurred, or else when the history showed the failure.
     pub(crate) fn time_of_failure(&self) -> u64 {
-        match self.problems.first().or(self.excused_problem()) {
+        match self.problems.first().or(self.discounted_problem()) {
             Some(problem) => nanos(problem.time.saturating_sub(self.history_start)),
             None => *suspicion(self).0.end(),
         }
@@ -240,8 +240,8 @@ impl Run {
 
     /// Returns the operations that a checker blames or a failed node was serving, then the last ones that were not refused, and the
     /// number of the others.
-    fn operation_steps(&self, until: u64, telling: Telling) -> (Vec<ToldStep>, usize) {
-        let max = telling.max_operations();
+    fn operation_steps(&self, until: u64, extent: Telling) -> (Vec<ToldStep>, usize) {
+        let max = extent.max_operations();
         let history = &self.history;
         let evidence = self.check_results.iter().flat_map(|(_, result)| &result.evidence().operations);
         let blamed: BTreeSet<usize> = evidence
@@ -271,21 +271,21 @@ impl Run {
             time: invocation.time,
             position,
             kind: kind(position),
-            text: self.describe_operation(invocation, telling),
+            text: self.describe_operation(invocation, extent),
             target: StoryTarget::Operation(invocation.index),
         };
         (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
     }
 
     /// `process 1 (at n1): read → ok [0,3] after 20 ms`.
-    fn describe_operation(&self, invocation: &Operation, telling: Telling) -> String {
+    fn describe_operation(&self, invocation: &Operation, extent: Telling) -> String {
         let client = self.history.describe_process(invocation.process);
         let completion = self.history.completion(invocation);
-        let outcome = self.outcome(invocation, completion.as_deref(), telling);
+        let outcome = self.outcome(invocation, completion.as_deref(), extent);
         let mark =
             if self.is_open_at_broken_rule(completion.as_deref()) { " (open at the failure)" } else { "" };
 
-        format!("{client}: {}{} → {outcome}{mark}", invocation.f, telling.value_of(invocation))
+        format!("{client}: {}{} → {outcome}{mark}", invocation.f, extent.value_of(invocation))
     }
 
     /// The operation that was open at a problem may be its cause, whatever its reply.
@@ -356,7 +356,7 @@ impl Run {
     }
 
     /// `ok [0,3] after 20 ms`.
-    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, telling: Telling) -> String {
+    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, extent: Telling) -> String {
         let Some(completion) = completion else { return "not completed".to_owned() };
         let took = format::time(completion.time.saturating_sub(invocation.time));
         let after = if self.lacks_times { String::new() } else { format!(" after {took}") };
@@ -364,7 +364,7 @@ impl Run {
         match completion.kind {
             _ if completion.is_one_way() => "sent, one-way".to_owned(),
             Kind::Ok if completion.value != invocation.value => {
-                format!("ok{}{after}", telling.value_of(completion))
+                format!("ok{}{after}", extent.value_of(completion))
             }
             Kind::Ok => format!("ok{after}"),
             kind => {

@@ -26,7 +26,7 @@ struct Change<'r> {
 }
 
 /// Tells the changes in order, and remembers what the reader knows.
-pub(super) struct Narrator<'s> {
+pub(super) struct StatusDescriber<'s> {
     untold: &'s [Change<'s>],
     known: BTreeMap<&'s str, &'s str>,
     /// Whether the changes between two steps share a line.
@@ -53,20 +53,20 @@ impl<'r> Statuses<'r> {
         grouped(last.map(|change| (change.node, shortened(change.status))).collect())
     }
 
-    pub(super) fn narrator(&self, is_joined: bool) -> Narrator<'_> {
+    pub(super) fn describer(&self, is_joined: bool) -> StatusDescriber<'_> {
         let (initial, later) = self.0.split_at(self.0.partition_point(|change| change.time == 0));
         let known: BTreeMap<&str, &str> = initial.iter().map(|change| (change.node, change.status)).collect();
 
         // How nodes begin is only worth a line if they differ in it.
         if known.values().all(|status| Some(status) == known.values().next()) {
-            Narrator { untold: later, known, is_joined }
+            StatusDescriber { untold: later, known, is_joined }
         } else {
-            Narrator { untold: &self.0, known: BTreeMap::new(), is_joined }
+            StatusDescriber { untold: &self.0, known: BTreeMap::new(), is_joined }
         }
     }
 }
 
-impl Narrator<'_> {
+impl StatusDescriber<'_> {
     /// Describes the changes before a time that were not told yet.
     ///
     /// Each node has its last status. The first word of a status is the node's role, so the last status of an earlier role is there too,

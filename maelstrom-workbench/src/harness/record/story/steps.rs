@@ -125,7 +125,7 @@ impl Steps {
     pub(super) fn entries(&self, statuses: &Statuses<'_>, detail: Detail) -> Vec<Entry> {
         let is_joined = detail == Detail::Joined;
         let has_omission = self.length() > self.told.len();
-        let mut narrator = statuses.narrator(is_joined);
+        let mut describer = statuses.describer(is_joined);
         let mut entries: Vec<Entry> = Vec::new();
         let mut previous: Option<&ToldStep> = None;
 
@@ -136,7 +136,7 @@ impl Steps {
 
             if !is_same_event {
                 // The statuses with which nodes begin come before a step at the very beginning.
-                let changes = narrator.tell(step.time.max(1), previous.is_none() && has_omission);
+                let changes = describer.tell(step.time.max(1), previous.is_none() && has_omission);
                 entries.extend(changes);
             }
             match entries.last_mut() {
@@ -148,7 +148,7 @@ impl Steps {
             previous = Some(step);
         }
 
-        entries.extend(narrator.tell(u64::MAX, false));
+        entries.extend(describer.tell(u64::MAX, false));
         if !is_joined {
             entries.extend_from_slice(&self.hit_messages);
         }

@@ -29,9 +29,14 @@ impl Clients {
     }
 
     /// Returns how long the client of a call waits, if that is known.
-    pub(crate) fn patience(&self, state: &State, call: OpenCall, messages: &Messages) -> Option<Duration> {
+    pub(crate) fn call_timeout(
+        &self,
+        state: &State,
+        call: OpenCall,
+        messages: &Messages,
+    ) -> Option<Duration> {
         if self.histories.is_scenario(call.client) {
-            self.histories.patience(state.history, call.client, messages)
+            self.histories.call_timeout(state.history, call.client, messages)
         } else {
             Some(CALL_TIMEOUT)
         }

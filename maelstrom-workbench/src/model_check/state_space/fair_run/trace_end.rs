@@ -36,7 +36,7 @@ const STALE_ANSWERS: usize = 8;
 const START_POLL: Duration = Duration::from_millis(500);
 /// The maximum number of timeouts of scenarios in a recovery, and the longest that is waited for.
 const MAX_LATE_TIMEOUTS: usize = 20;
-const MAX_PATIENCE: Duration = Duration::from_secs(60);
+const MAX_AWAITED_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Which trace reports a violation that the messages in flight cause, if nothing but a client needs a recovery.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -225,12 +225,12 @@ impl FairRun<'_> {
             }
 
             // In a timed run the scenarios end before the recovery begins.
-            let Some((patience, request)) = self.next_timeout() else { return Ok(()) };
-            if timeouts == MAX_LATE_TIMEOUTS || patience > MAX_PATIENCE {
+            let Some((call_timeout, request)) = self.next_timeout() else { return Ok(()) };
+            if timeouts == MAX_LATE_TIMEOUTS || call_timeout > MAX_AWAITED_TIMEOUT {
                 return Err(self.reach(SearchLimit::WaitingScenario));
             }
 
-            self.run_for((since + patience).saturating_sub(self.now()))?;
+            self.run_for((since + call_timeout).saturating_sub(self.now()))?;
             if self.state.history == before {
                 timeouts += 1;
                 self.time_out(request)?;
@@ -245,9 +245,12 @@ impl FairRun<'_> {
         let calls = space.clients.persistent_calls(state, &mut space.messages);
 
         let waits = calls.iter().map(|call| {
-            (space.clients.patience(state, *call, &space.messages).unwrap_or(MAX_PATIENCE), call.request)
+            (
+                space.clients.call_timeout(state, *call, &space.messages).unwrap_or(MAX_AWAITED_TIMEOUT),
+                call.request,
+            )
         });
-        waits.min_by_key(|(patience, _)| *patience)
+        waits.min_by_key(|(call_timeout, _)| *call_timeout)
     }
 
     fn perform_final_phase(&mut self) -> Result<(), Stop> {

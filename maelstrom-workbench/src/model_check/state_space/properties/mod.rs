@@ -15,7 +15,7 @@ use super::{Clients, Servers, State};
 use crate::{
     base::layout::NodeChange,
     harness::{
-        properties::{Condition, Memory, Moment, Monitor, NodeFault, PropertyViolation, Scene},
+        properties::{ClusterSnapshot, Condition, Memory, Moment, Monitor, NodeFault, PropertyViolation},
         record::Run,
     },
     model_check::{
@@ -190,8 +190,8 @@ impl Properties {
         let is_cut_short = clients.histories.is_scenario_cut_short(state.history, state.budget.is_disturbed);
         let mut past = self.pasts.get(state.past).clone();
         let unjudged =
-            self.evaluate(state, &mut past, None, servers, messages, |monitor, scene, memories| {
-                monitor.check_liveness(scene, memories, is_cut_short)
+            self.evaluate(state, &mut past, None, servers, messages, |monitor, snapshot, memories| {
+                monitor.check_liveness(snapshot, memories, is_cut_short)
             });
 
         if self.defers_liveness && !servers.is_uncached() && self.monitor.has_liveness_with_memory() {
@@ -227,9 +227,10 @@ impl Properties {
         }
 
         let mut past = self.pasts.get(state.past).clone();
-        let result = self.evaluate(state, &mut past, None, servers, messages, |monitor, scene, memories| {
-            monitor.observe(scene, memories, Moment::EndOfTrace)
-        });
+        let result =
+            self.evaluate(state, &mut past, None, servers, messages, |monitor, snapshot, memories| {
+                monitor.observe(snapshot, memories, Moment::EndOfTrace)
+            });
         if is_kept {
             self.evaluated.insert(key, result.clone());
         }
@@ -284,10 +285,10 @@ impl Properties {
         };
         if !waits_for_end {
             let result =
-                self.evaluate(state, &mut past, fault, servers, messages, |monitor, scene, memories| {
+                self.evaluate(state, &mut past, fault, servers, messages, |monitor, snapshot, memories| {
                     match occasion {
-                        Occasion::WithinJump => monitor.observe_assumptions(scene, memories),
-                        _ => monitor.observe(scene, memories, moment),
+                        Occasion::WithinJump => monitor.observe_assumptions(snapshot, memories),
+                        _ => monitor.observe(snapshot, memories, moment),
                     }
                 });
             match result {
@@ -312,7 +313,7 @@ impl Properties {
         fault: Option<&NodeFault>,
         servers: &mut Servers,
         messages: &Messages,
-        check: impl FnOnce(&mut Monitor, &Scene<'_>, &mut [Memory]) -> Result<T, PropertyViolation>,
+        check: impl FnOnce(&mut Monitor, &ClusterSnapshot<'_>, &mut [Memory]) -> Result<T, PropertyViolation>,
     ) -> Result<T, Defect> {
         let empty = Snapshot::default();
         let mut members = Vec::new();
@@ -336,7 +337,7 @@ impl Properties {
 
         let prefix = self.setup.prefix.iter().map(|prefix| &prefix.run);
         let runs: Vec<&Run> = prefix.chain([&*past.run]).collect();
-        let scene = Scene { members: &members, time: None, runs: &runs };
-        Ok(check(&mut self.monitor, &scene, &mut past.memories)?)
+        let snapshot = ClusterSnapshot { members: &members, time: None, runs: &runs };
+        Ok(check(&mut self.monitor, &snapshot, &mut past.memories)?)
     }
 }

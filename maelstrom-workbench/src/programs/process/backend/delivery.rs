@@ -38,10 +38,10 @@ impl ProcessBackend<'_, '_> {
         // After a restart, other nodes can't know that this one is not ready.
         if network.is_node(sender) && !self.cluster.has_begun() {
             let (kind, to) = (shown_name(&kind), &self.nodes[node].process.name);
-            let deed = format!(
+            let description = format!(
                 "sent `{kind}` to {to} before {to} had answered its `init`. It waited here, but would not in Maelstrom"
             );
-            self.cluster.warn_of_early_message(sender.0, &deed);
+            self.cluster.warn_of_early_message(sender.0, &description);
         }
 
         if let Some(waiting) = &mut self.nodes[node].waiting {

@@ -68,7 +68,7 @@ pub(super) struct ProcessBackend<'w, 'h> {
     cpu_time_of_killed: Duration,
     lag: Lag,
     lag_measured_at: Duration,
-    starts_excused_at: Duration,
+    start_timeouts_extended_at: Duration,
     /// The connection to the outside, if this is a live cluster, whose requests and faults come from there.
     pub(super) live: Option<&'h mut Live>,
 }
@@ -147,7 +147,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
             cpu_time_of_killed: Duration::ZERO,
             lag: Lag::default(),
             lag_measured_at: Duration::ZERO,
-            starts_excused_at: Duration::ZERO,
+            start_timeouts_extended_at: Duration::ZERO,
             live: None,
         })
     }
@@ -158,7 +158,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         checks: &Options,
         stop: &AtomicBool,
     ) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
-        self.cluster.be_patient_with_starts();
+        self.cluster.allow_slow_starts();
         self.cluster.start();
         let mut signal = self.run_cluster(stop)?;
         self.cluster.recording.run.duration = self.start.elapsed();
@@ -263,22 +263,23 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
     }
 
     /// Keeps a busy machine from ending a handshake. Maelstrom counts real time.
-    fn excuse_starts(&mut self, now: Duration) {
-        let time = now.saturating_sub(self.starts_excused_at);
+    fn extend_start_timeouts(&mut self, now: Duration) {
+        let time = now.saturating_sub(self.start_timeouts_extended_at);
         if time < START_CHECK_INTERVAL || self.cluster.config.compat {
             return;
         }
-        self.starts_excused_at = now;
+        self.start_timeouts_extended_at = now;
 
         if self.cluster.is_starting() {
             let is_busy = activity_of_nodes(&self.nodes).is_some_and(|activity| activity.wants_processor);
 
             // In a longer pause, the workbench itself has had no processor to send a request or to read a reply.
-            let excused = if is_busy { time } else { time.saturating_sub(MAX_PAUSE) };
+            let extension = if is_busy { time } else { time.saturating_sub(MAX_PAUSE) };
 
             // On a busy machine, the look can outlast the interval. No pipe is served meanwhile, so the next one counts from its end.
-            self.starts_excused_at = self.start.elapsed();
-            self.cluster.excuse_starts(excused + self.starts_excused_at.saturating_sub(now));
+            self.start_timeouts_extended_at = self.start.elapsed();
+            self.cluster
+                .extend_start_timeouts(extension + self.start_timeouts_extended_at.saturating_sub(now));
         }
     }
 
@@ -306,7 +307,7 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         let mut actions = Vec::new();
         loop {
             let now = self.start.elapsed();
-            self.excuse_starts(now);
+            self.extend_start_timeouts(now);
             self.cluster.advance(now, &mut actions);
             for action in actions.drain(..) {
                 self.act(action);

@@ -102,8 +102,8 @@ fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &NodeMes
     cluster.sent(now, node, &message.dest, &message.line, None);
 
     if message.is_followed {
-        let deed = "wrote several messages in one line, of which only the first counts";
+        let description = "wrote several messages in one line, of which only the first counts";
         let fix = "write each message together with its newline, under a lock if there are threads";
-        cluster.mistake(Mistake::new(node, deed, fix).shown_by(&excerpt(line)));
+        cluster.mistake(Mistake::new(node, description, fix).with_line(&excerpt(line)));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::{battery::Battery, encoding, errors, handshake, load, output, replies};
+use super::{context::CheckContext, encoding, errors, handshake, load, output, replies};
 
 pub(super) struct Behaviour {
     pub(super) name: &'static str,
@@ -12,7 +12,7 @@ pub(super) struct Behaviour {
     pub(super) otherwise: &'static str,
     /// What must work before this can be checked.
     pub(super) needs: Needs,
-    pub(super) check: fn(&mut Battery<'_>) -> Checked,
+    pub(super) check: fn(&mut CheckContext<'_>) -> Checked,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Different encodings of messages.
 
 use super::{
-    battery::{Battery, line, object},
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},
+    context::{CheckContext, line, object},
     errors,
     output::shown,
     session::{CLIENT, NODE},
@@ -22,8 +22,8 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
         what: "accepts the field `id` beside `src`, `dest` and `body`",
         otherwise: "sends an `id` with every message",
         needs: Needs::Answers,
-        check: |battery| {
-            request_as(battery, |fields, msg_id| {
+        check: |context| {
+            request_as(context, |fields, msg_id| {
                 let rest = line(CLIENT, fields, Some(msg_id));
                 format!(r#"{{"id":{},{}"#, 1000 + msg_id, &rest[1..])
             })
@@ -54,19 +54,19 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
 ];
 
 /// Sends a known request, encoded from the fields of its body and its `msg_id`.
-fn request_as(battery: &mut Battery<'_>, encode: impl Fn(&str, u64) -> String) -> Checked {
-    battery.with_session(|battery, session| {
-        let (fields, msg_id) = (battery.known_request(), session.msg_id());
-        battery.request(session, msg_id, &encode(&fields, msg_id)).map(drop)
+fn request_as(context: &mut CheckContext<'_>, encode: impl Fn(&str, u64) -> String) -> Checked {
+    context.with_session(|context, session| {
+        let (fields, msg_id) = (context.known_request(), session.msg_id());
+        context.request(session, msg_id, &encode(&fields, msg_id)).map(drop)
     })
 }
 
-fn key_order(battery: &mut Battery<'_>) -> Checked {
-    request_as(battery, |fields, msg_id| {
+fn key_order(context: &mut CheckContext<'_>) -> Checked {
+    request_as(context, |fields, msg_id| {
         let body = sorted(fields, msg_id, false);
         format!(r#"{{"body":{body},"dest":"{NODE}","src":"{CLIENT}"}}"#)
     })?;
-    request_as(battery, |fields, msg_id| {
+    request_as(context, |fields, msg_id| {
         let body = sorted(fields, msg_id, true);
         format!(r#"{{"dest":"{NODE}","body":{body},"src":"{CLIENT}"}}"#)
     })
@@ -85,11 +85,11 @@ fn sorted(fields: &str, msg_id: u64, reversed: bool) -> String {
     format!("{{{}}}", fields.join(","))
 }
 
-fn more_in_body(battery: &mut Battery<'_>) -> Checked {
-    let checked = request_as(battery, |fields, msg_id| {
+fn more_in_body(context: &mut CheckContext<'_>) -> Checked {
+    let checked = request_as(context, |fields, msg_id| {
         line(CLIENT, &format!(r#""trace":{{"a":[1,null]}},{fields}"#), Some(msg_id))
     });
-    battery.accepts_unknown_fields = checked.is_ok();
+    context.accepts_unknown_fields = checked.is_ok();
     checked.map_err(|outcome| match outcome {
         Observed::Failed(detail) => Observed::Note(detail),
         other => other,
@@ -97,25 +97,25 @@ fn more_in_body(battery: &mut Battery<'_>) -> Checked {
 }
 
 /// Sends a request that the node accepts otherwise, so that only its length matters.
-fn long_line(battery: &mut Battery<'_>) -> Checked {
+fn long_line(context: &mut CheckContext<'_>) -> Checked {
     let long = "0123456789abcdef".repeat(1 << 16);
-    if battery.obstacle(Needs::Echo).is_ok() {
-        return returns_unchanged(battery, &[format!(r#""{long}""#)]);
+    if context.obstacle(Needs::Echo).is_ok() {
+        return returns_unchanged(context, &[format!(r#""{long}""#)]);
     }
-    battery.with_session(|battery, session| {
-        let fields = match (battery.answers_unknown, battery.accepts_unknown_fields) {
+    context.with_session(|context, session| {
+        let fields = match (context.answers_unknown, context.accepts_unknown_fields) {
             (true, _) => errors::UNKNOWN.to_owned(),
-            (false, true) => battery.known_request(),
+            (false, true) => context.known_request(),
             (false, false) => return Err(Observed::Untried("the node accepts no request that can be long")),
         };
         let msg_id = session.msg_id();
         let request = line(CLIENT, &format!(r#"{fields},"long":"{long}""#), Some(msg_id));
-        battery.request(session, msg_id, &request)?;
-        battery.still_answers(session)
+        context.request(session, msg_id, &request)?;
+        context.still_answers(session)
     })
 }
 
-fn text(battery: &mut Battery<'_>) -> Checked {
+fn text(context: &mut CheckContext<'_>) -> Checked {
     let texts = [
         r#""""#,
         r#""é ü 漢字 😀 \u2028""#,
@@ -123,23 +123,23 @@ fn text(battery: &mut Battery<'_>) -> Checked {
         r#""\" \\ \/ \b \f \n \r \t""#,
         r#""{\"src\":\"c2\"}""#,
     ];
-    returns_unchanged(battery, &texts.map(str::to_owned))
+    returns_unchanged(context, &texts.map(str::to_owned))
 }
 
 /// Checks that the node returns these JSON values unchanged.
-fn returns_unchanged(battery: &mut Battery<'_>, values: &[String]) -> Checked {
-    battery.with_session(|battery, session| {
+fn returns_unchanged(context: &mut CheckContext<'_>, values: &[String]) -> Checked {
+    context.with_session(|context, session| {
         let mut wrong = Vec::new();
         for text in values {
             let msg_id = session.msg_id();
             let request = line(CLIENT, &format!(r#""type":"echo","echo":{text}"#), Some(msg_id));
-            let reply = battery.request(session, msg_id, &request)?;
+            let reply = context.request(session, msg_id, &request)?;
             ensure(reply.kind() != Some("error"), || {
                 format!("it refuses {}: {}", shown(text), reply.shown())
             })?;
             let value: Value = text.parse().expect("it is valid JSON");
             let op = Op::new("echo", value.clone());
-            let is_valid = battery.workload().response(&op, &reply.body).is_ok();
+            let is_valid = context.workload().response(&op, &reply.body).is_ok();
             ensure(is_valid, || format!("it answers {} with {}", shown(text), reply.shown()))?;
             let back = reply.body.get("echo").cloned().unwrap_or_default();
             if back != value {

@@ -1,8 +1,8 @@
 //! Unknown and malformed requests, and unexpected messages.
 
 use super::{
-    battery::{Battery, line, object},
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},
+    context::{CheckContext, line, object},
     handshake,
     session::CLIENT,
 };
@@ -25,7 +25,7 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
         what: "ignores a message of unknown type without `msg_id`",
         otherwise: "delivers unexpected answers: two nodes may answer each other forever. The test ends if the node crashes",
         needs: Needs::Answers,
-        check: |battery| ignores(battery, &[&line(CLIENT, UNKNOWN, None)], "a message without `msg_id`"),
+        check: |context| ignores(context, &[&line(CLIENT, UNKNOWN, None)], "a message without `msg_id`"),
     },
     Behaviour {
         name: "early-message",
@@ -50,16 +50,16 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
     },
 ];
 
-fn unknown_request(battery: &mut Battery<'_>) -> Checked {
-    battery.with_session(|battery, session| {
+fn unknown_request(context: &mut CheckContext<'_>) -> Checked {
+    context.with_session(|context, session| {
         let msg_id = session.msg_id();
         let request = line(CLIENT, UNKNOWN, Some(msg_id));
-        let reply = battery.request(session, msg_id, &request)?;
-        battery.answers_unknown = true;
+        let reply = context.request(session, msg_id, &request)?;
+        context.answers_unknown = true;
         let is_right = reply.kind() == Some("error") && reply.code() == Some(10);
         ensure(is_right, || format!("it answers {}", reply.shown()))?;
-        let still_answers = battery.still_answers(session);
-        battery.answers_unknown = still_answers.is_ok();
+        let still_answers = context.still_answers(session);
+        context.answers_unknown = still_answers.is_ok();
         still_answers?;
         match reply.body.get("text") {
             Some(Value::String(_)) => Ok(()),
@@ -70,34 +70,34 @@ fn unknown_request(battery: &mut Battery<'_>) -> Checked {
     })
 }
 
-fn ignores(battery: &mut Battery<'_>, lines: &[&str], kind: &str) -> Checked {
-    battery.with_session(|battery, session| {
-        let answer = battery.send_unanswered(session, lines);
-        battery.survives_unknown = answer.is_ok();
+fn ignores(context: &mut CheckContext<'_>, lines: &[&str], kind: &str) -> Checked {
+    context.with_session(|context, session| {
+        let answer = context.send_unanswered(session, lines);
+        context.survives_unknown = answer.is_ok();
         answer?
             .map_or(Ok(()), |answer| Err(Observed::Failed(format!("it answers {kind}: {}", answer.shown()))))
     })
 }
 
-fn stray_reply(battery: &mut Battery<'_>) -> Checked {
+fn stray_reply(context: &mut CheckContext<'_>) -> Checked {
     let read = line("seq-kv", r#""type":"read_ok","value":1,"in_reply_to":471100"#, None);
     let error = line("lin-kv", r#""type":"error","code":22,"text":"too late","in_reply_to":471101"#, None);
     // Of a type that the node can't have requested, and with a `msg_id`, as in replies of nodes.
     let other = line(CLIENT, r#""type":"no_such_type_ok","in_reply_to":471102"#, Some(471_103));
-    ignores(battery, &[&read, &error, &other], "a reply")
+    ignores(context, &[&read, &error, &other], "a reply")
 }
 
-fn missing_fields(battery: &mut Battery<'_>) -> Checked {
-    let workload = battery.workload();
-    let requests = battery.exchanges.iter().map(|exchange| object(workload.request(&exchange.op).fields()));
+fn missing_fields(context: &mut CheckContext<'_>) -> Checked {
+    let workload = context.workload();
+    let requests = context.exchanges.iter().map(|exchange| object(workload.request(&exchange.op).fields()));
     let with_fields = requests.filter(|request| matches!(request, Value::Object(fields) if fields.len() > 1));
     let kinds: Vec<Value> = with_fields.filter_map(|request| request.get("type").cloned()).collect();
-    battery.with_session(|battery, session| {
+    context.with_session(|context, session| {
         let mut note = None;
         for kind in kinds {
             let msg_id = session.msg_id();
             let request = line(CLIENT, &format!(r#""type":{kind}"#), Some(msg_id));
-            let reply = battery.request(session, msg_id, &request)?;
+            let reply = context.request(session, msg_id, &request)?;
             match (reply.kind(), reply.code()) {
                 (Some("error"), Some(12)) => {}
                 (Some("error"), _) => {
@@ -105,7 +105,7 @@ fn missing_fields(battery: &mut Battery<'_>) -> Checked {
                 }
                 _ => note = Some(format!("it accepts the request: {}", reply.shown())),
             }
-            battery.still_answers(session)?;
+            context.still_answers(session)?;
         }
         note.map_or(Ok(()), |note| Err(Observed::Note(note)))
     })

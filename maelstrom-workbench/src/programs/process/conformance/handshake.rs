@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::{
-    battery::{Battery, line},
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},
+    context::{CheckContext, line},
     errors,
     output::Message,
     session::NODE,
@@ -45,10 +45,10 @@ pub(super) fn init_line(nodes: &[&str]) -> String {
     line("c0", init_request(NODE, nodes).fields(), Some(INIT_MSG_ID))
 }
 
-fn answers_init(battery: &mut Battery<'_>) -> Checked {
-    let mut session = battery.start(&[NODE])?;
+fn answers_init(context: &mut CheckContext<'_>) -> Checked {
+    let mut session = context.start(&[NODE])?;
     session.send(&init_line(&[NODE]));
-    let timeout = battery.config.init_timeout;
+    let timeout = context.config.init_timeout;
     let is_reply = |message: &Message| message.dest == "c0" || message.kind() == Some("init_ok");
     let Some(reply) = session.find(0, timeout, is_reply)? else {
         let silence = session.describe_silence(timeout)?;
@@ -60,30 +60,30 @@ fn answers_init(battery: &mut Battery<'_>) -> Checked {
         format!("its `in_reply_to` is {found}, or its `dest` is wrong: {}", reply.shown())
     })?;
     ensure(reply.kind() == Some("init_ok"), || format!("it answers {}", reply.shown()))?;
-    battery.init_ok = Some(reply);
+    context.init_ok = Some(reply);
     Ok(())
 }
 
-fn init_reply(battery: &mut Battery<'_>) -> Checked {
-    let reply = battery.init_ok.as_ref().expect("the handshake has succeeded");
+fn init_reply(context: &mut CheckContext<'_>) -> Checked {
+    let reply = context.init_ok.as_ref().expect("the handshake has succeeded");
     ensure(reply.src == NODE, || reply.shown())
 }
 
-fn early_send(battery: &mut Battery<'_>) -> Checked {
+fn early_send(context: &mut CheckContext<'_>) -> Checked {
     let nodes = ["n1", "n2", NODE];
-    let mut session = battery.start(&nodes)?;
+    let mut session = context.start(&nodes)?;
     session.send(&init_line(&nodes));
     let is_to_others = |message: &Message| message.dest != NODE && !message.dest.starts_with('c');
     let early = session.find(0, SET_UP_TIME, is_to_others)?;
     early.map_or(Ok(()), |message| Err(Observed::Failed(format!("it sends {}", message.shown()))))
 }
 
-pub(super) fn early_message(battery: &mut Battery<'_>) -> Checked {
+pub(super) fn early_message(context: &mut CheckContext<'_>) -> Checked {
     const OTHER: &str = "n2";
-    let mut session = battery.start(&[OTHER, NODE])?;
+    let mut session = context.start(&[OTHER, NODE])?;
     session.send(&line(OTHER, errors::UNKNOWN, None));
     session.send(&init_line(&[OTHER, NODE]));
-    let timeout = battery.config.init_timeout;
+    let timeout = context.config.init_timeout;
     let Some(reply) = session.find(0, timeout, |message| message.answers("c0", 1))? else {
         return Err(Observed::Failed(session.describe_silence(timeout)?));
     };

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    battery::{Battery, QUIET_TIME, line},
     behaviour::{Behaviour, Checked, Needs, Observed},
+    context::{CheckContext, QUIET_TIME, line},
     output::Message,
 };
 use crate::Value;
@@ -30,9 +30,9 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
     },
 ];
 
-fn burst(battery: &mut Battery<'_>) -> Checked {
-    let timeout = battery.config.reply_timeout;
-    battery.with_session(|battery, session| {
+fn burst(context: &mut CheckContext<'_>) -> Checked {
+    let timeout = context.config.reply_timeout;
+    context.with_session(|context, session| {
         let from = session.received.len();
         let mut open = BTreeSet::new();
         let base = session.msg_id();
@@ -40,7 +40,7 @@ fn burst(battery: &mut Battery<'_>) -> Checked {
             for client in 0..CLIENTS {
                 // Each client has its own count, so that numbers repeat.
                 let (client, msg_id) = (format!("c{}", 10 + client), base + k);
-                session.send(&line(&client, &battery.known_request(), Some(msg_id)));
+                session.send(&line(&client, &context.known_request(), Some(msg_id)));
                 open.insert((client, msg_id));
             }
         }
@@ -66,7 +66,7 @@ fn burst(battery: &mut Battery<'_>) -> Checked {
                 *counts.entry(request).or_default() += 1;
             }
         }
-        battery.load_replies = session.received[from..].to_vec();
+        context.load_replies = session.received[from..].to_vec();
         let twice = counts.iter().filter(|(_, count)| **count > 1);
         match (twice.clone().count(), twice.into_iter().next()) {
             (more, Some(((client, msg_id), count))) => Err(Observed::Failed(format!(
@@ -83,9 +83,9 @@ fn answered(message: &Message) -> Option<(String, u64)> {
     Some((message.dest.clone(), u64::try_from(id).ok()?))
 }
 
-fn own_msg_ids(battery: &mut Battery<'_>) -> Checked {
+fn own_msg_ids(context: &mut CheckContext<'_>) -> Checked {
     let mut known: BTreeSet<&Value> = BTreeSet::new();
-    for message in &battery.load_replies {
+    for message in &context.load_replies {
         let Some(id) = message.body.get("msg_id") else { continue };
         if id.as_integer().is_none() {
             return Err(Observed::Failed(format!("{id} is not an integer: {}", message.shown())));
@@ -94,7 +94,7 @@ fn own_msg_ids(battery: &mut Battery<'_>) -> Checked {
             return Err(Observed::Note(format!("{id} is used twice: {}", message.shown())));
         }
     }
-    match (battery.load_replies.is_empty(), known.is_empty()) {
+    match (context.load_replies.is_empty(), known.is_empty()) {
         (true, _) => Err(Observed::Untried("some of many requests are not answered")),
         (false, true) => Err(Observed::Remark("they have none".to_owned())),
         (false, false) => Ok(()),

@@ -14,8 +14,8 @@
 //! # Ok::<(), std::io::Error>(())
 //! ```
 
-mod battery;
 mod behaviour;
+mod context;
 mod encoding;
 mod errors;
 mod handshake;
@@ -26,7 +26,7 @@ mod session;
 
 use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
-use self::battery::Battery;
+use self::context::CheckContext;
 use super::{interrupt::Interrupt, locate};
 use crate::{base::terminal::harmless, harness::workload::Workload};
 
@@ -127,7 +127,7 @@ impl<'w> Conformance<'w> {
         let program = locate(&self.program)?;
         // Before the first process, so that a signal leaves none behind.
         let interrupt = Interrupt::new()?;
-        let findings = Battery::new(self, program, &interrupt).run(&mut report)?;
+        let findings = CheckContext::new(self, program, &interrupt).run(&mut report)?;
         Ok(Report { findings })
     }
 }

@@ -3,8 +3,8 @@
 use maelstrom_check::__private::shortened_with_size;
 
 use super::{
-    battery::Battery,
     behaviour::{Behaviour, Checked, Needs, Observed},
+    context::CheckContext,
 };
 use crate::Value;
 
@@ -18,28 +18,28 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
         what: "writes only messages to stdout, one JSON object per line; logs go to stderr",
         otherwise: "stops reading from the node at the first other line",
         needs: Needs::Nothing,
-        check: |battery| never(battery, |output| &output.not_messages),
+        check: |context| never(context, |output| &output.not_messages),
     },
     Behaviour {
         name: "envelope",
         what: "sends messages with the strings `src` and `dest`, the object `body`, and no other field but `id`",
         otherwise: "reports \"Malformed network message\", and stops reading from the node",
         needs: Needs::Nothing,
-        check: |battery| never(battery, |output| &output.malformed),
+        check: |context| never(context, |output| &output.malformed),
     },
     Behaviour {
         name: "own-name",
         what: "sends messages with the `src` that `init` has assigned",
         otherwise: "stops reading from a node with an unknown `src`",
         needs: Needs::Nothing,
-        check: |battery| never(battery, |output| &output.spoofed),
+        check: |context| never(context, |output| &output.spoofed),
     },
     Behaviour {
         name: "destinations",
         what: "sends messages only to nodes in `init`, services, and clients that have sent requests",
         otherwise: "stops reading from a node that uses an unknown `dest`",
         needs: Needs::Nothing,
-        check: |battery| never(battery, |output| &output.unknown_destinations),
+        check: |context| never(context, |output| &output.unknown_destinations),
     },
 ];
 
@@ -111,8 +111,8 @@ pub(super) fn shown(line: &str) -> String {
     shortened_with_size(line, MAX_SHOWN).into_owned()
 }
 
-fn never(battery: &Battery<'_>, kind: fn(&OutputSummary) -> &Lines) -> Checked {
-    let output = battery.output.borrow();
+fn never(context: &CheckContext<'_>, kind: fn(&OutputSummary) -> &Lines) -> Checked {
+    let output = context.output.borrow();
     let lines = kind(&output);
     match &lines.first {
         None if output.messages == 0 => Err(Observed::Untried("the node has not sent a message")),

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::{
-    battery::{Battery, line},
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},
+    context::{CheckContext, line},
     output::Message,
     session::CLIENT,
 };
@@ -51,9 +51,9 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
         what: "sends replies with exactly the type and fields of the workload",
         otherwise: "reports \"Malformed RPC response\", and the outcome of the operation is unknown",
         needs: Needs::Workload,
-        check: |battery| {
-            let checked = reply_fields(battery);
-            battery.has_valid_replies = matches!(checked, Ok(()) | Err(Observed::Remark(_)));
+        check: |context| {
+            let checked = reply_fields(context);
+            context.has_valid_replies = matches!(checked, Ok(()) | Err(Observed::Remark(_)));
             checked
         },
     },
@@ -65,41 +65,41 @@ pub(super) struct Exchange {
     reply: Message,
 }
 
-fn set_up(battery: &mut Battery<'_>) -> Checked {
-    let (request, kind) = battery.set_up().expect("it is checked only with a set-up");
-    let mut session = battery.start_up()?;
+fn set_up(context: &mut CheckContext<'_>) -> Checked {
+    let (request, kind) = context.set_up().expect("it is checked only with a set-up");
+    let mut session = context.start_up()?;
     session.send(&line("c1", request.fields(), Some(1)));
-    let timeout = battery.config.reply_timeout;
+    let timeout = context.config.reply_timeout;
     let Some(reply) = session.find(0, timeout, |message| message.answers("c1", 1))? else {
         return Err(Observed::Failed(session.describe_silence(timeout)?));
     };
     ensure(reply.kind() == Some(kind), || format!("{} is not a `{kind}`", reply.shown()))?;
-    battery.session = Some(session);
+    context.session = Some(session);
     Ok(())
 }
 
 /// Sends an operation of each likely kind, and keeps what looks like a reply.
-fn request(battery: &mut Battery<'_>) -> Checked {
-    battery.with_session(|battery, session| {
+fn request(context: &mut CheckContext<'_>) -> Checked {
+    context.with_session(|context, session| {
         let mut kinds = BTreeSet::new();
         for _ in 0..64 {
-            let op = battery.op();
+            let op = context.op();
             if !kinds.insert(op.f.clone()) {
                 continue;
             }
             let (msg_id, from) = (session.msg_id(), session.received.len());
-            let request = line(CLIENT, battery.workload().request(&op).fields(), Some(msg_id));
+            let request = line(CLIENT, context.workload().request(&op).fields(), Some(msg_id));
             session.send(&request);
-            let timeout = battery.config.reply_timeout;
+            let timeout = context.config.reply_timeout;
             let reply = session.find(from, timeout, |message| looks_like_reply(message, msg_id))?;
             let Some(reply) = reply else {
                 let silence = session.describe_silence(timeout)?;
                 return Err(Observed::Failed(format!("{silence} to {request}")));
             };
-            battery.exchanges.push(Exchange { op, msg_id, reply });
+            context.exchanges.push(Exchange { op, msg_id, reply });
         }
         let is_valid = |exchange: &Exchange| exchange.reply.answers(CLIENT, exchange.msg_id);
-        battery.answers_workload = battery.exchanges.iter().all(is_valid);
+        context.answers_workload = context.exchanges.iter().all(is_valid);
         Ok(())
     })
 }
@@ -112,41 +112,41 @@ fn looks_like_reply(message: &Message, msg_id: u64) -> bool {
 }
 
 /// Fails at the first reply that is wrong.
-fn check_replies(battery: &Battery<'_>, wrong: impl Fn(&Exchange) -> Option<String>) -> Checked {
-    if battery.exchanges.is_empty() {
+fn check_replies(context: &CheckContext<'_>, wrong: impl Fn(&Exchange) -> Option<String>) -> Checked {
+    if context.exchanges.is_empty() {
         return Err(Observed::Untried("the workload's requests get no reply"));
     }
-    battery.exchanges.iter().try_for_each(|exchange| match wrong(exchange) {
+    context.exchanges.iter().try_for_each(|exchange| match wrong(exchange) {
         Some(wrong) => Err(Observed::Failed(format!("{wrong}: {}", exchange.reply.shown()))),
         None => Ok(()),
     })
 }
 
-fn reply_dest(battery: &mut Battery<'_>) -> Checked {
-    check_replies(battery, |Exchange { reply, .. }| {
+fn reply_dest(context: &mut CheckContext<'_>) -> Checked {
+    check_replies(context, |Exchange { reply, .. }| {
         (reply.dest != CLIENT).then(|| format!("the request came from {CLIENT}"))
     })
 }
 
-fn in_reply_to(battery: &mut Battery<'_>) -> Checked {
-    check_replies(battery, |Exchange { msg_id, reply, .. }| match reply.body.get("in_reply_to") {
+fn in_reply_to(context: &mut CheckContext<'_>) -> Checked {
+    check_replies(context, |Exchange { msg_id, reply, .. }| match reply.body.get("in_reply_to") {
         Some(id) if *id == Value::from(*msg_id) => None,
         Some(id) => Some(format!("it is {id} instead of {msg_id}")),
         None => Some(format!("it is missing; the request's `msg_id` is {msg_id}")),
     })
 }
 
-fn reply_body(battery: &mut Battery<'_>) -> Checked {
-    check_replies(battery, |Exchange { reply, .. }| match (&reply.body, reply.kind()) {
+fn reply_body(context: &mut CheckContext<'_>) -> Checked {
+    check_replies(context, |Exchange { reply, .. }| match (&reply.body, reply.kind()) {
         (Value::Object(_), Some(_)) => None,
         (Value::Object(_), None) => Some("its `type` is missing, or not a string".to_owned()),
         _ => Some("its body is not an object".to_owned()),
     })
 }
 
-fn reply_fields(battery: &Battery<'_>) -> Checked {
-    let (workload, mut error) = (battery.workload(), None);
-    for Exchange { op, reply, .. } in &battery.exchanges {
+fn reply_fields(context: &CheckContext<'_>) -> Checked {
+    let (workload, mut error) = (context.workload(), None);
+    for Exchange { op, reply, .. } in &context.exchanges {
         if reply.kind() != Some("error") {
             continue;
         }
@@ -158,7 +158,7 @@ fn reply_fields(battery: &Battery<'_>) -> Checked {
         })?;
         error.get_or_insert_with(|| format!("it answers `{}` with {}", op.f, reply.shown()));
     }
-    check_replies(battery, |Exchange { op, reply, .. }| {
+    check_replies(context, |Exchange { op, reply, .. }| {
         if reply.kind() == Some("error") { None } else { workload.response(op, &reply.body).err() }
     })?;
     error.map_or(Ok(()), |error| Err(Observed::Remark(error)))

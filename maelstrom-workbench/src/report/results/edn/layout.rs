@@ -26,7 +26,7 @@ struct Page {
 
 impl Page {
     fn form(&mut self, form: &Form<'_>) {
-        if form.print(&mut Room(WIDTH.saturating_sub(self.column))).is_ok() {
+        if form.print(&mut RestOfLine(WIDTH.saturating_sub(self.column))).is_ok() {
             return self.on_one_line(form);
         }
 
@@ -91,9 +91,9 @@ impl Page {
 }
 
 /// The rest of a line. Printing fails as soon as it is full, so a long form is not measured to its end.
-struct Room(usize);
+struct RestOfLine(usize);
 
-impl fmt::Write for Room {
+impl fmt::Write for RestOfLine {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         self.0 = self.0.checked_sub(width(text)).ok_or(fmt::Error)?;
         Ok(())

@@ -3,26 +3,26 @@
 //! | file | job |
 //! | --- | --- |
 //! | `worker.rs` | a client of the load, which performs one operation at a time |
-//! | `patient_call.rs` | the timeout, deadline and retries of a worker's call |
+//! | `call_with_options.rs` | the timeout, deadline and retries of a worker's call |
 //! | `pending_requests.rs` | the requests of workers and handshakes that have no reply yet |
 //! | `scenario.rs` | the clients of scenarios |
 //! | `callers.rs`, `call.rs` | the clients of a live cluster, and their requests |
 
 pub(super) mod call;
+mod call_with_options;
 pub(super) mod callers;
-mod patient_call;
 mod pending_requests;
 mod scenario;
 mod worker;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients};
 pub(super) use self::{
-    patient_call::PatientCall,
+    call_with_options::CallWithOptions,
     pending_requests::{Pending, Requester},
     worker::{NextMove, Worker},
 };
+use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients};
 use super::{
     earlier,
     recording::Recording,
@@ -51,7 +51,7 @@ pub(crate) struct Clients<'w> {
     pub(super) workers: Vec<Worker<'w>>,
     pub(super) requests: PendingRequests,
     /// Whether the nodes are processes that may start slowly.
-    pub(super) is_patient: bool,
+    pub(super) allows_slow_starts: bool,
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
     /// What the links of a schedule name.
@@ -83,7 +83,7 @@ impl<'w> Clients<'w> {
             workload,
             workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
             requests: PendingRequests::default(),
-            is_patient: false,
+            allows_slow_starts: false,
             retries: BTreeSet::new(),
             replies: Replies::default(),
             scenario: config.has_scripts().then(|| ScenarioClients::new(transport.network.open_client())),
@@ -123,7 +123,7 @@ impl<'w> Clients<'w> {
         let RequestHeader { client, node, msg_id } = header;
         let (timeout, trigger) = match requester {
             Requester::Worker(k) => (self.workers[k].timeout(config), Some(self.workers[k].trigger())),
-            Requester::Handshake(..) if self.is_patient => (Stage::Init.timeout(), None),
+            Requester::Handshake(..) if self.allows_slow_starts => (Stage::Init.timeout(), None),
             Requester::Handshake(_, stage) => (stage.timeout(), None),
         };
 
@@ -187,7 +187,7 @@ impl<'w> Clients<'w> {
 
     /// Removes the next retry, with its worker, if it is due.
     #[inline]
-    pub(crate) fn take_due_retry(&mut self, now: Duration) -> Option<(usize, PatientCall)> {
+    pub(crate) fn take_due_retry(&mut self, now: Duration) -> Option<(usize, CallWithOptions)> {
         let &(_, worker) = self.retries.first().filter(|(due, _)| *due <= now)?;
         self.retries.pop_first();
 

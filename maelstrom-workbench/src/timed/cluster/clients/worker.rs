@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, time::Duration};
 
-use super::{PatientCall, RequestHeader, patient_call::AttemptEnd};
+use super::{CallWithOptions, RequestHeader, call_with_options::AttemptEnd};
 use crate::{
     Value,
     base::{
@@ -37,7 +37,7 @@ pub(crate) struct Worker<'w> {
     pub(crate) invocation: usize,
     session: Option<Box<dyn Session>>,
     /// The options of the current operation, if it is a load's call that has any.
-    call: Option<PatientCall>,
+    call: Option<CallWithOptions>,
 }
 
 /// What a worker does next in its operation.
@@ -64,7 +64,7 @@ impl<'w> Worker<'w> {
     pub(crate) fn invoke(
         &mut self,
         op: Op,
-        call: Option<PatientCall>,
+        call: Option<CallWithOptions>,
         config: &ClusterOptions,
         transport: &mut Transport,
         recording: &mut Recording,
@@ -205,7 +205,7 @@ impl<'w> Worker<'w> {
         self.call.is_some()
     }
 
-    pub(super) fn take_call(&mut self) -> Option<PatientCall> {
+    pub(super) fn take_call(&mut self) -> Option<CallWithOptions> {
         self.call.take()
     }
 
@@ -236,7 +236,7 @@ impl<'w> Worker<'w> {
     /// Returns the request of the operation whose invocation has this index, which no other has.
     fn request(&self, op: &Op, invocation: usize) -> RequestBody {
         let request = self.workload.request(op);
-        let has_key = self.call.as_ref().is_some_and(PatientCall::has_key);
+        let has_key = self.call.as_ref().is_some_and(CallWithOptions::has_key);
 
         if has_key { request.keyed(&format!("{KEY_OF_LOAD}{invocation}")) } else { request }
     }

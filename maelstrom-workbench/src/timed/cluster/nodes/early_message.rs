@@ -35,7 +35,7 @@ impl EarlyMessage {
     }
 
     /// Says what its sender did, as the rest of a sentence.
-    pub(crate) fn deed(&self, names: &[String]) -> String {
+    pub(crate) fn description(&self, names: &[String]) -> String {
         let kind = self.shown_type();
         let to = &names[self.dest];
 
@@ -51,6 +51,7 @@ impl EarlyMessage {
 }
 
 /// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
-pub(crate) fn warn_of_early_message(sender: &str, deed: &str, recording: &mut Recording) {
-    recording.warn_once(DiagnosticKind::EarlyMessage, format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"));
+pub(crate) fn warn_of_early_message(sender: &str, description: &str, recording: &mut Recording) {
+    recording
+        .warn_once(DiagnosticKind::EarlyMessage, format!("{sender} {description}: {WAIT_FOR_THE_CLUSTER}"));
 }

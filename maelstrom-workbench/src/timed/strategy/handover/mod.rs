@@ -21,7 +21,7 @@ use maelstrom_check::__private::CompactSort;
 
 use self::{
     gap::Gap,
-    style::{Glitch, Party, Style, Victims},
+    style::{LinkDisruption, Party, Style, Victims},
     turn::Turn,
 };
 pub(crate) use self::{
@@ -31,7 +31,7 @@ pub(crate) use self::{
 use super::{
     Conditions, Controls, Offer, Stimulus, Strategy, Test,
     controls::DOWNTIME,
-    news::{News, Sighting},
+    news::{News, ObservedMessage},
 };
 use crate::{
     base::random::Stream,
@@ -48,10 +48,10 @@ const RELEASE: Duration = Duration::from_micros(1);
 struct Handover {
     style: Style,
     /// The longest turn. Protocols differ in their time-outs.
-    patience: Duration,
+    max_turn_length: Duration,
     sent: News,
     arrived: News,
-    last_sent: Option<Sighting>,
+    last_sent: Option<ObservedMessage>,
     /// The node of the majority that has made the last broadcast of this turn.
     leader: Option<usize>,
     victim: Option<usize>,
@@ -90,10 +90,10 @@ impl Strategy for Handover {
             }
             Stimulus::Alarm if now >= self.turn.deadline => self.hand_over(controls),
             Stimulus::Message { node, peer, line } => {
-                self.send(Sighting::new(now, node, peer, line), controls);
+                self.send(ObservedMessage::new(now, node, peer, line), controls);
             }
             Stimulus::Arrival { node, peer, line } => {
-                self.arrive(Sighting::new(now, node, peer, line), controls);
+                self.arrive(ObservedMessage::new(now, node, peer, line), controls);
             }
             Stimulus::Success { node, is_write } => self.serve(node, is_write, controls),
             Stimulus::Denial { node } => self.serve(node, false, controls),
@@ -121,7 +121,7 @@ impl Handover {
     fn new(style: Style, random: &mut Stream) -> Self {
         Self {
             style,
-            patience: Duration::from_millis(random.one_of(&[1_500, 3_000, 6_000])),
+            max_turn_length: Duration::from_millis(random.one_of(&[1_500, 3_000, 6_000])),
             sent: News::default(),
             arrived: News::default(),
             last_sent: None,
@@ -136,8 +136,8 @@ impl Handover {
         }
     }
 
-    fn send(&mut self, message: Sighting, controls: &mut Controls<'_>) {
-        let Sighting { node, peer, .. } = message;
+    fn send(&mut self, message: ObservedMessage, controls: &mut Controls<'_>) {
+        let ObservedMessage { node, peer, .. } = message;
         let is_broadcast =
             self.last_sent.replace(message).is_some_and(|last| last.is_broadcast_with(&message));
         if is_broadcast && !self.away.contains(&node) {
@@ -154,19 +154,21 @@ impl Handover {
         let is_in_majority = !self.away.contains(&node) && !self.away.contains(&peer);
         if self.turn.awaits_retry && self.victim == Some(node) {
             self.hand_over(controls);
-        } else if is_in_majority && self.turn.take_glitch() {
+        } else if is_in_majority && self.turn.take_disruption() {
             let round_trip = controls.round_trip();
 
-            match self.style.glitch {
-                Some(Glitch::Drop) => controls.block_link([node, peer], round_trip * 3 / 4),
-                Some(Glitch::Hold(round_trips)) => controls.hold_link([node, peer], round_trips * round_trip),
+            match self.style.disruption {
+                Some(LinkDisruption::Drop) => controls.block_link([node, peer], round_trip * 3 / 4),
+                Some(LinkDisruption::Hold(round_trips)) => {
+                    controls.hold_link([node, peer], round_trips * round_trip)
+                }
                 None => {}
             }
         }
     }
 
     /// Gives a node the news again that it got after it had sent the same kind of message at some earlier time.
-    fn repeat_replies(&self, message: &Sighting, controls: &mut Controls<'_>) {
+    fn repeat_replies(&self, message: &ObservedMessage, controls: &mut Controls<'_>) {
         let times = self.sent.earlier_times(message);
         if times.is_empty() {
             return;
@@ -179,7 +181,7 @@ impl Handover {
         }
     }
 
-    fn arrive(&mut self, message: Sighting, controls: &mut Controls<'_>) {
+    fn arrive(&mut self, message: ObservedMessage, controls: &mut Controls<'_>) {
         if !self.arrived.add(message, controls) {
             return;
         }
@@ -332,7 +334,7 @@ impl Handover {
     fn begin(&mut self, turn: Turn, controls: &mut Controls<'_>) {
         self.turn = turn;
         self.turn.start = controls.now();
-        self.end_turn_within(controls.scaled(self.patience), controls);
+        self.end_turn_within(controls.scaled(self.max_turn_length), controls);
     }
 
     fn end_turn_within(&mut self, wait: Duration, controls: &mut Controls<'_>) {

@@ -3,7 +3,7 @@
 
 use super::{
     super::{Named, Strategy, Test},
-    style::{Glitch, Party, Restart, Style, Victims},
+    style::{LinkDisruption, Party, Restart, Style, Victims},
 };
 use crate::{
     base::random::Stream,
@@ -18,7 +18,7 @@ pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cu
 /// A node misses one step of a change, and takes part in the next.
 fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
-        glitch: Some(Glitch::Drop),
+        disruption: Some(LinkDisruption::Drop),
         victims: random.one_of(&[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
         ..Style::basic(LOST_MESSAGE, random)
     };
@@ -49,7 +49,7 @@ fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
         lone_writes: random.one_of(&[0, 1, 3]),
         is_eager: random.below(3) == 0,
         restart: random.coin().then_some(restart),
-        glitch: random.one_of(&[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
+        disruption: random.one_of(&[None, None, Some(LinkDisruption::Drop), Some(LinkDisruption::Hold(4))]),
         copies: random.coin(),
         leaves_gaps: random.below(4) == 0,
         ..Style::basic(MIXED, random)

@@ -38,7 +38,7 @@ pub(super) struct Style {
     pub(super) is_eager: bool,
     pub(super) restart: Option<Restart>,
     /// What happens to one piece of news in a turn.
-    pub(super) glitch: Option<Glitch>,
+    pub(super) disruption: Option<LinkDisruption>,
     /// Whether news arrives again: at once, when its receiver repeats what it had sent before, and at the end of the turn.
     pub(super) copies: bool,
     /// Whether half of the complete turns end with a [gap](super::gap).
@@ -78,7 +78,7 @@ pub(super) enum Party {
 
 /// A fault of one link.
 #[derive(Clone, Copy)]
-pub(super) enum Glitch {
+pub(super) enum LinkDisruption {
     Drop,
     /// The link's messages are held for this many round trips.
     Hold(u32),
@@ -97,7 +97,7 @@ impl Style {
             lone_writes: 0,
             is_eager: false,
             restart: None,
-            glitch: None,
+            disruption: None,
             copies: false,
             leaves_gaps: false,
             has_minority: random.coin(),
@@ -126,7 +126,12 @@ fn lack_for_kills(test: &Test) -> Option<&'static str> {
 fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         cuts: random.one_of(&[&[Hold][..], &[Hold], &[Hold, Partition]]),
-        glitch: random.one_of(&[None, None, Some(Glitch::Hold(2)), Some(Glitch::Hold(8))]),
+        disruption: random.one_of(&[
+            None,
+            None,
+            Some(LinkDisruption::Hold(2)),
+            Some(LinkDisruption::Hold(8)),
+        ]),
         copies: true,
         lone_writes: random.one_of(&[0, 0, 1]),
         ..Style::basic(LATE_MESSAGE, random)

@@ -27,7 +27,7 @@ pub(super) struct Turn {
     pub(super) results: u32,
     /// The news that passes before the interruption, and before the glitch.
     interruption: Option<u32>,
-    glitch: Option<u32>,
+    disruption: Option<u32>,
     reads: u32,
     awaits_write: bool,
     lone_writes: u32,
@@ -49,8 +49,8 @@ impl Turn {
         let random = controls.random();
         let mut below = |bound: u32| u32::try_from(random.below(bound.into())).expect("it is below a `u32`");
         let step = below(span);
-        let glitch = style.glitch.map(|_| step);
-        let interruption = is_interrupted.then(|| step + glitch.map_or(0, |_| below(3)));
+        let disruption = style.disruption.map(|_| step);
+        let interruption = is_interrupted.then(|| step + disruption.map_or(0, |_| below(3)));
 
         // A returning leader may have only a moment before it learns of its successor. And a read in a gap would do no harm.
         let reads: &[u32] = match (awaits_write, self.is_interrupted() || self.gap.is_some()) {
@@ -59,7 +59,14 @@ impl Turn {
             (false, _) => &[1, 2],
         };
         let reads = random.one_of(reads);
-        Self { interruption, glitch, reads, awaits_write, lone_writes: style.lone_writes, ..Self::default() }
+        Self {
+            interruption,
+            disruption,
+            reads,
+            awaits_write,
+            lone_writes: style.lone_writes,
+            ..Self::default()
+        }
     }
 
     /// The first turn is complete, and has nothing to read.
@@ -72,8 +79,8 @@ impl Turn {
     }
 
     /// Returns whether the news that is being sent has the glitch.
-    pub(super) fn take_glitch(&mut self) -> bool {
-        self.glitch.take_if(|step| *step <= self.news).is_some()
+    pub(super) fn take_disruption(&mut self) -> bool {
+        self.disruption.take_if(|step| *step <= self.news).is_some()
     }
 
     /// Counts news that has arrived. Returns whether that interrupts the turn.

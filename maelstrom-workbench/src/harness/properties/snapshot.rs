@@ -7,7 +7,7 @@ use maelstrom::storage::Snapshot;
 use crate::harness::{node::SimulatedNode, record::Run};
 
 /// A cluster at one moment.
-pub(crate) struct Scene<'s> {
+pub(crate) struct ClusterSnapshot<'s> {
     /// In the order of the test's names.
     pub(crate) members: &'s [Member<'s>],
     /// `None` if the nodes have no common clock.
@@ -36,7 +36,7 @@ pub(crate) enum Condition<'s> {
     Up(&'s dyn SimulatedNode, &'s dyn Any),
 }
 
-impl<'s> Scene<'s> {
+impl<'s> ClusterSnapshot<'s> {
     /// Returns the names of the members that are down or starting.
     pub(super) fn not_up(&self) -> impl Iterator<Item = &'s str> {
         self.members.iter().filter(|member| member.state().is_none()).map(|member| member.name)

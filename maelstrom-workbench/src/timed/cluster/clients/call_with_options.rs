@@ -15,9 +15,9 @@ use crate::{
 
 /// A call, with what is left of its patience when its current attempt begins.
 #[derive(Debug)]
-pub(crate) struct PatientCall {
+pub(crate) struct CallWithOptions {
     op: Op,
-    patience: Patience,
+    call_options: Patience,
     /// When its current operation began, and its current attempt.
     invoked_at: Duration,
     attempted_at: Duration,
@@ -33,9 +33,9 @@ pub(super) struct AttemptEnd {
     pub(super) pause: Option<Duration>,
 }
 
-impl PatientCall {
-    pub(crate) fn new(op: Op, patience: Patience) -> Self {
-        Self { op, patience, invoked_at: Duration::ZERO, attempted_at: Duration::ZERO, doubt: None }
+impl CallWithOptions {
+    pub(crate) fn new(op: Op, call_options: Patience) -> Self {
+        Self { op, call_options, invoked_at: Duration::ZERO, attempted_at: Duration::ZERO, doubt: None }
     }
 
     pub(crate) fn op(&self) -> &Op {
@@ -44,12 +44,12 @@ impl PatientCall {
 
     /// Returns how long the current attempt waits, given how long a call without options does.
     pub(super) fn timeout(&self, usual: Duration) -> Duration {
-        let timeout = self.patience.timeout.unwrap_or(usual);
-        self.patience.deadline.map_or(timeout, |left| left.min(timeout))
+        let timeout = self.call_options.timeout.unwrap_or(usual);
+        self.call_options.deadline.map_or(timeout, |left| left.min(timeout))
     }
 
     pub(super) fn has_key(&self) -> bool {
-        self.patience.has_key
+        self.call_options.has_key
     }
 
     /// Notes the beginning of an attempt. Returns whether it continues the operation of the one before.
@@ -94,13 +94,13 @@ impl PatientCall {
         let sub_stream = if self.has_key() { nanos(now) } else { 0 };
         let mut random = Streams::new(config.seed).stream("retries");
         random.seek(sub_stream, recording.run.history.len() as u64);
-        let pause = self.patience.retry(random.rng())?;
+        let pause = self.call_options.retry(random.rng())?;
 
         let due = now.saturating_add(pause);
         if self.has_key() && due > self.invoked_at + RETRY_TIME {
             return None;
         }
-        if let Some(left) = &mut self.patience.deadline {
+        if let Some(left) = &mut self.call_options.deadline {
             *left = left.checked_sub(due.saturating_sub(self.attempted_at)).filter(|left| !left.is_zero())?;
         }
 

@@ -27,7 +27,7 @@ pub(super) enum Step {
 }
 
 /// A series at whose end the node fails.
-pub(crate) struct FailingSeries {
+pub(crate) struct FailingSequence {
     pub(super) steps: Vec<Step>,
     pub(super) seed: u64,
     pub(super) kind: DiagnosticKind,
@@ -45,7 +45,7 @@ impl Step {
     }
 }
 
-impl FailingSeries {
+impl FailingSequence {
     /// Returns the schedules that may fail in the same way: that of a shrunk series, and that of the whole one. Kills wait for the
     /// test's `recovery`.
     pub(crate) fn schedules(&self, subject: &Subject<'_>, recovery: Duration) -> [Schedule; 2] {

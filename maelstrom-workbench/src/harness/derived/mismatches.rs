@@ -13,7 +13,7 @@ use crate::{
     },
 };
 
-pub(crate) struct Misfit {
+pub(crate) struct CallMismatch {
     pub(crate) text: String,
     /// Whether the type refuses only this value. The load itself sometimes draws such a value.
     pub(crate) is_of_value: bool,
@@ -21,8 +21,8 @@ pub(crate) struct Misfit {
 
 impl DerivedLoad {
     /// Describes the calls that fit no version of the node.
-    pub(crate) fn misfits(&self, schedule: &Schedule) -> BTreeSet<String> {
-        let mut misfits = BTreeMap::new();
+    pub(crate) fn mismatches(&self, schedule: &Schedule) -> BTreeSet<String> {
+        let mut mismatches = BTreeMap::new();
         let mut understood = BTreeSet::new();
 
         for step in &schedule.steps {
@@ -36,24 +36,26 @@ impl DerivedLoad {
             Sending::detach(&mut sent);
 
             let versions = self.handlers().filter(|handler| *handler.kind == *op.f);
-            let of_versions: Option<Vec<Misfit>> =
-                versions.map(|handler| misfit(handler, &sent.value)).collect();
+            let of_versions: Option<Vec<CallMismatch>> =
+                versions.map(|handler| mismatch(handler, &sent.value)).collect();
 
-            match of_versions.map(|mut misfits| misfits.pop()) {
+            match of_versions.map(|mut mismatches| mismatches.pop()) {
                 None => _ = understood.insert(&op.f),
-                Some(Some(Misfit { text, is_of_value })) => _ = misfits.insert((&op.f, is_of_value), text),
+                Some(Some(CallMismatch { text, is_of_value })) => {
+                    _ = mismatches.insert((&op.f, is_of_value), text)
+                }
                 // Another load may send anything.
                 Some(None) if self.written_loads > 0 => {}
-                Some(None) => _ = misfits.insert((&op.f, false), "has no handler".to_owned()),
+                Some(None) => _ = mismatches.insert((&op.f, false), "has no handler".to_owned()),
             }
         }
 
-        misfits.retain(|(kind, is_of_value), _| !is_of_value || !understood.contains(kind));
-        misfits.iter().map(|((kind, _), text)| format!("its call `{kind}` {text}")).collect()
+        mismatches.retain(|(kind, is_of_value), _| !is_of_value || !understood.contains(kind));
+        mismatches.iter().map(|((kind, _), text)| format!("its call `{kind}` {text}")).collect()
     }
 }
 
-pub(crate) fn misfit(handler: &Handler, request: &Value) -> Option<Misfit> {
+pub(crate) fn mismatch(handler: &Handler, request: &Value) -> Option<CallMismatch> {
     let declared = handler.message.handled.message.fields;
     let mut fields = if let Value::Object(fields) = request { fields.clone() } else { BTreeMap::new() };
 
@@ -70,16 +72,16 @@ pub(crate) fn misfit(handler: &Handler, request: &Value) -> Option<Misfit> {
         let Some(refusal) = handler.refusal(parameter, &value) else { continue };
 
         return Some(if value.is_null() {
-            Misfit { text: format!("lacks the field `{name}`"), is_of_value: false }
+            CallMismatch { text: format!("lacks the field `{name}`"), is_of_value: false }
         } else {
             let text = format!("has a field `{name}` that can't be read: {refusal}");
-            Misfit { text, is_of_value: matches!(refusal, Refusal::Other(_)) }
+            CallMismatch { text, is_of_value: matches!(refusal, Refusal::Other(_)) }
         });
     }
 
     let takes_any = declared.iter().any(|field| field.presence == Presence::Flattened);
     let (name, _) = fields.pop_first().filter(|_| !takes_any)?;
-    Some(Misfit {
+    Some(CallMismatch {
         text: format!("has a field `{name}`, which the handler does not take"),
         is_of_value: false,
     })

@@ -16,7 +16,7 @@ use crate::{
     timed::{config::ClusterOptions, control::ControlRuns},
 };
 
-pub(super) struct Excuse {
+pub(super) struct DiscountedFailure {
     /// What has failed, for people.
     pub(super) expectation: String,
     /// Whether the search can no longer be valid: no control run has shown that the load is the cause.
@@ -24,7 +24,7 @@ pub(super) struct Excuse {
 }
 
 /// What a problem of a varied run is due to. Of several problems, the one with the first of these counts.
-enum Blame {
+enum FailureCause {
     /// The search reports the failure. An overloaded run comes with the part of its schedule that fails too.
     Nodes(Option<Schedule>),
     /// The search goes on, but can no longer be valid.
@@ -40,9 +40,9 @@ enum LoadChange {
     TooMuch,
 }
 
-impl Excuse {
+impl DiscountedFailure {
     /// For a [short run](super::short_runs) that passes with more time.
-    pub(super) fn of_shortness() -> Self {
+    pub(super) fn of_short_run() -> Self {
         Self { expectation: "a final check".to_owned(), is_doubtful: false }
     }
 
@@ -63,31 +63,35 @@ impl Excuse {
         let rerun = &mut |config| Some(make_run(config).map_err(|it| error = Some(it)).ok()?.0);
         let mut controls = ControlRuns::new(run, given, rerun);
 
-        let blames =
-            run.problems.iter().map(|Diagnostic { kind, .. }| blame(kind, &mut controls, varied, own_load));
-        let gravest = blames.enumerate().min_by_key(|(_, blame)| blame.rank());
+        let causes = run
+            .problems
+            .iter()
+            .map(|Diagnostic { kind, .. }| find_cause(kind, &mut controls, varied, own_load));
+        let most_serious = causes.enumerate().min_by_key(|(_, cause)| cause.rank());
         error.map_or(Ok(()), Err)?;
 
-        let Some((position, blame)) = gravest else { return Ok(None) };
+        let Some((position, cause)) = most_serious else { return Ok(None) };
         run.problems.swap(0, position);
 
-        Ok(match blame {
-            Blame::Nodes(None) => None,
-            Blame::Nodes(Some(thinned)) => {
+        Ok(match cause {
+            FailureCause::Nodes(None) => None,
+            FailureCause::Nodes(Some(thinned)) => {
                 // The other problems may be due to the overload.
                 run.problems.truncate(1);
                 varied.variation.shrinks_from = Some(Arc::new(thinned));
                 None
             }
-            Blame::Unknown(change) => {
+            FailureCause::Unknown(change) => {
                 Some(Self { expectation: make_unknown(run, change), is_doubtful: true })
             }
-            Blame::Load(change) => Some(Self { expectation: make_unknown(run, change), is_doubtful: false }),
+            FailureCause::Load(change) => {
+                Some(Self { expectation: make_unknown(run, change), is_doubtful: false })
+            }
         })
     }
 }
 
-impl Blame {
+impl FailureCause {
     fn rank(&self) -> u8 {
         match self {
             Self::Nodes(_) => 0,
@@ -98,15 +102,15 @@ impl Blame {
 }
 
 /// Decides what a problem is due to. The load is blamed only with evidence, since a search that blames it can still pass.
-fn blame(
+fn find_cause(
     kind: &DiagnosticKind,
     controls: &mut ControlRuns<'_>,
     varied: &ClusterOptions,
     own_load: &Schedule,
-) -> Blame {
+) -> FailureCause {
     // No load excuses a crash or a breach of the protocol. Only the test's own expectations are written for its load.
     if !kind.is_of_test() {
-        return Blame::Nodes(None);
+        return FailureCause::Nodes(None);
     }
 
     let schedule = &controls.run.schedule;
@@ -114,10 +118,10 @@ fn blame(
     if controls.lacks_load(kind, schedule, own_load) {
         return if is_limit || kind.is_lack_of_progress() {
             // Correct nodes may wait, or keep trying, for operations that never come.
-            Blame::Load(LoadChange::TooLittle)
+            FailureCause::Load(LoadChange::TooLittle)
         } else {
             // Requests may rightly uphold an invariant, as they renew a lease, or they may only hide a bug.
-            Blame::Unknown(LoadChange::TooLittle)
+            FailureCause::Unknown(LoadChange::TooLittle)
         };
     }
 
@@ -126,20 +130,20 @@ fn blame(
 
     // Limits are sums over a run, so more operations explain them. A run that reaches one is too slow to thin out.
     if is_limit && limit.is_outnumbered(load, schedule) {
-        return Blame::Load(LoadChange::TooMuch);
+        return FailureCause::Load(LoadChange::TooMuch);
     }
     // The test could have made as many operations, or this very load.
     if is_limit || !limit.is_exceeded(load, schedule) {
-        return Blame::Nodes(None);
+        return FailureCause::Nodes(None);
     }
 
     match thin_out(schedule, limit, &mut |fewer| controls.still_fails(kind, fewer, own_load)) {
         // A load within the test's own fails too.
-        Some(thinned) => Blame::Nodes(Some(thinned)),
+        Some(thinned) => FailureCause::Nodes(Some(thinned)),
         // The nodes catch up if they get the time.
-        None if controls.is_backlog(kind) => Blame::Load(LoadChange::TooMuch),
+        None if controls.is_backlog(kind) => FailureCause::Load(LoadChange::TooMuch),
         // Thinning may have lost a race that a smaller load can have too.
-        None => Blame::Unknown(LoadChange::TooMuch),
+        None => FailureCause::Unknown(LoadChange::TooMuch),
     }
 }
 

@@ -19,7 +19,7 @@ use crate::{
 
 /// The hardest of each thing that a schedule does.
 #[derive(Clone, Debug)]
-pub(crate) struct Strain {
+pub(crate) struct FaultIntensity {
     /// The greatest share of a role that a kind of fault hits at once.
     shares: BTreeMap<(FaultKind, Option<String>), Share>,
     /// The longest fault of each kind.
@@ -55,10 +55,10 @@ struct Walk<'s> {
     /// When a node last restarted or joined, if one has.
     last_start: Option<Duration>,
     now: Duration,
-    strain: Strain,
+    intensity: FaultIntensity,
 }
 
-impl Strain {
+impl FaultIntensity {
     pub(crate) fn of(schedule: &Schedule, layout: &Layout) -> Self {
         let mut walk = Walk {
             names: &schedule.nodes,
@@ -68,7 +68,7 @@ impl Strain {
             calm: None,
             last_start: None,
             now: Duration::ZERO,
-            strain: Self {
+            intensity: Self {
                 shares: BTreeMap::new(),
                 lengths: lengths(schedule),
                 recovery: Duration::MAX,
@@ -81,7 +81,7 @@ impl Strain {
             walk.wait_until(time);
             walk.follow(step);
         }
-        walk.strain
+        walk.intensity
     }
 
     /// Whether it is within what a test allows, given the strain of one of that test's runs. Only the run tells what the
@@ -156,7 +156,7 @@ impl Walk<'_> {
             return;
         }
         if !self.roster.candidates(change, None).contains(&node) {
-            self.strain.careless_changes += 1;
+            self.intensity.careless_changes += 1;
         }
 
         self.take_down(FaultKind::Node(change));
@@ -174,12 +174,12 @@ impl Walk<'_> {
     fn take_down(&mut self, kind: FaultKind) {
         if let Some(start) = self.last_start {
             let wait = self.now.saturating_sub(start);
-            let shortest = self.strain.waits.entry(kind).or_insert(wait);
+            let shortest = self.intensity.waits.entry(kind).or_insert(wait);
             *shortest = wait.min(*shortest);
         }
 
         if let Some(calm) = self.calm.replace(Duration::ZERO) {
-            self.strain.recovery = self.strain.recovery.min(calm);
+            self.intensity.recovery = self.intensity.recovery.min(calm);
         }
     }
 
@@ -196,7 +196,7 @@ impl Walk<'_> {
                 self.roster.members().filter(has_role).count(),
             );
 
-            let greatest = self.strain.shares.entry((kind, role)).or_insert(share);
+            let greatest = self.intensity.shares.entry((kind, role)).or_insert(share);
             *greatest = share.max(*greatest);
         }
     }

@@ -25,7 +25,7 @@ pub(super) const QUIET_TIME: Duration = Duration::from_millis(100);
 
 /// The program under test, with what earlier checks have found.
 #[expect(clippy::struct_excessive_bools, reason = "each is the result of a check")]
-pub(super) struct Battery<'c> {
+pub(super) struct CheckContext<'c> {
     pub(super) config: &'c Conformance<'c>,
     program: PathBuf,
     interrupt: &'c Interrupt,
@@ -54,7 +54,7 @@ pub(super) struct Battery<'c> {
     pub(super) load_replies: Vec<Message>,
 }
 
-impl<'c> Battery<'c> {
+impl<'c> CheckContext<'c> {
     pub(super) fn new(config: &'c Conformance<'c>, program: PathBuf, interrupt: &'c Interrupt) -> Self {
         Self {
             config,

@@ -1,8 +1,9 @@
 //! The requests that an operator sends to a member of a replicated service, their replies, and what a member [stores](stored).
 //!
-//! `maelstrom-replicated` answers them, and an operator's commands send them. This crate lets both share one definition, although only
-//! the first links openraft. **Its Rust types are no public interface.** Their JSON is one, so a field needs a default until the last
-//! release sends it. [`TooOld`] has the rule for older peers.
+//! `maelstrom-replicated` answers them, and an operator's commands send them. This crate lets both share one
+//! definition, although only the first links openraft. **Its Rust types are not a public interface.** Their
+//! JSON is public, so a field needs a default until the last release sends it. [`TooOld`] has the rule for
+//! older peers.
 
 mod requests;
 mod status;

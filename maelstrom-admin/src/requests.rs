@@ -12,7 +12,8 @@ use crate::stored::LogId;
 pub struct GetStatus {}
 
 impl GetStatus {
-    /// A host adds this field once after it has stood still itself. A member can't tell such a freeze from a slow handler.
+    /// A host adds this field once after it has stood still itself. A member can't distinguish such a freeze
+    /// from a slow handler.
     pub const AFTER_FREEZE: &str = "after_freeze";
 }
 

@@ -1,4 +1,4 @@
-//! What a member says of itself.
+//! The status that a member reports about itself.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,7 +21,7 @@ pub struct Status {
     pub data_bytes: u64,
     /// Whether a request would go to a running instance now.
     pub has_leader: bool,
-    /// Whether it can start the service on the present data. `None` until it has tried.
+    /// Whether the member can start the service on the current data. `None` until it has tried.
     pub is_fit: Option<bool>,
     /// The id of its cluster.
     pub cluster: Option<u64>,
@@ -69,7 +69,7 @@ pub struct Program {
     pub fields: BTreeSet<String>,
 }
 
-/// Asks a member to find out whether it can start the service on the present data.
+/// Asks a member to find out whether it can start the service on the current data.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct CheckData {}
 

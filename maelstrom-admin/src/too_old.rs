@@ -1,4 +1,4 @@
-//! The one rule for members, hosts and node programs that are too old.
+//! The compatibility rule that refuses members, hosts and node programs that are too old.
 //!
 //! A service upgrades one member at a time only from the last release. So each field that the last release always sends is required, and has
 //! no default. A peer whose message lacks one is refused, since a guess could be wrong.

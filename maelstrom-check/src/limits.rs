@@ -1,4 +1,5 @@
-//! The limits of a history that is read: beyond them it is refused before it can exhaust the memory.
+//! Size limits for reading a history. A history that exceeds them is refused before it can exhaust the
+//! memory.
 
 use std::{collections::BTreeMap, fs, path::Path, sync::LazyLock};
 
@@ -21,7 +22,7 @@ const ALLOCATION: usize = 32;
 /// A value in a list, which may have doubled just before.
 pub(crate) const GROWING_VALUE: usize = 2 * size_of::<Value>();
 
-/// The first node of a map, which has room for eleven fields.
+/// The first node of a map, which has capacity for eleven fields.
 pub(crate) const MAP: usize = 11 * (size_of::<String>() + size_of::<Value>()) + ALLOCATION;
 
 /// A field, in nodes that are half full.
@@ -40,7 +41,7 @@ pub(crate) struct Budget {
 }
 
 impl Budget {
-    /// Fails unless there is room for so many more bytes.
+    /// Fails unless `bytes` more bytes fit within the limit.
     pub(crate) fn check(&self, bytes: usize) -> Result<(), String> {
         if fits_into_memory(self.spent.saturating_add(bytes)) {
             return Ok(());
@@ -51,7 +52,7 @@ impl Budget {
         ))
     }
 
-    /// Fails unless there is room to parse this JSON.
+    /// Fails unless there is enough memory to parse this JSON.
     pub(crate) fn check_json(&self, text: &[u8]) -> Result<(), String> {
         if self.check(text.len().saturating_mul(MAX_EXPANSION)).is_ok() {
             return Ok(());
@@ -69,7 +70,7 @@ impl Budget {
         self.check(text.iter().map(cost).fold(0, usize::saturating_add))
     }
 
-    /// Adds an entry. Fails if there is no room for it, and for a few copies.
+    /// Adds an entry. Fails if there is not enough memory for it and a few copies.
     pub(crate) fn spend_on(&mut self, operation: &Operation) -> Result<(), String> {
         let Operation { f, value, error, further, .. } = operation;
         let bytes = ENTRY + f.len() + heap(value) + error.as_ref().map_or(0, heap) + heap_of_fields(further);
@@ -80,25 +81,25 @@ impl Budget {
         Ok(())
     }
 
-    /// Returns the bytes that the values of so many entries have taken.
+    /// Returns the bytes that the values of this number of entries have taken.
     #[cfg(feature = "edn")]
     pub(crate) fn spent_on_values(&self, entries: usize) -> usize {
         self.spent.saturating_sub(entries * ENTRY)
     }
 
-    /// Adds a value that an entry got afterwards. If there was no room for it, the next entry is refused.
+    /// Adds a value that an entry got afterwards. If it exceeds the limit, the next entry is refused.
     #[cfg(feature = "edn")]
     pub(crate) fn spend_on_copy(&mut self, value: &Value) {
         self.spent += heap(value);
     }
 }
 
-/// Whether a history, or what a checker derives from it, may take so many bytes.
+/// Whether a history, or what a checker derives from it, may take this number of bytes.
 pub(crate) fn fits_into_memory(bytes: usize) -> bool {
     bytes <= MIN_MEMORY || bytes <= *MEMORY
 }
 
-/// Fails unless a checker may take so many more bytes now.
+/// Fails unless a checker can allocate `bytes` more bytes at the moment.
 #[cfg(feature = "edn")]
 pub(crate) fn check_room(bytes: usize) -> Result<(), String> {
     if bytes <= MIN_MEMORY {
@@ -130,7 +131,7 @@ pub(crate) fn entry_too_long() -> String {
     format!("no entry ends within {} MB, which is the limit for one", MAX_ENTRY_BYTES / MB)
 }
 
-/// The limit of a history on this machine. It leaves room for the checkers.
+/// The memory limit of a history on this machine. It leaves memory for the checkers.
 static MEMORY: LazyLock<usize> = LazyLock::new(|| {
     let shares = [address_space().map(|bytes| bytes / 3), physical_memory().map(|bytes| bytes / 2)];
 

@@ -1,4 +1,4 @@
-//! Where Maelstrom differs from what one would expect.
+//! Maelstrom's quirks: the places where it behaves differently from what one would expect.
 
 use std::fmt;
 

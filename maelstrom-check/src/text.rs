@@ -1,4 +1,4 @@
-//! Edits of the texts that messages quote: long ones, coloured ones, and the errors of `serde_json`.
+//! Cleans up the texts that messages quote: long ones, coloured ones, and the errors of `serde_json`.
 
 use std::borrow::Cow;
 

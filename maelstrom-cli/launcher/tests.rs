@@ -1,4 +1,5 @@
-//! The launcher, with a script in place of cargo. `.ci/install` tries a real build, which takes minutes.
+//! Tests of the launcher, with a script in place of cargo. `.ci/install` tries a real build, which takes
+//! minutes.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! Where this program came from: its source, and whether it is installed.
+//! Finds where this program came from: its source, and whether it is installed.
 
 use std::{
     env, fs,

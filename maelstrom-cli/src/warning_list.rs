@@ -1,4 +1,4 @@
-//! The warnings of several runs, each kind once, for the last line of a sweep or a challenge.
+//! Collects the warnings of several runs, each kind once, for the last line of a sweep or a challenge.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Interception in a program, whose node's threads never end.
+//! Intercepts clocks and entropy in a node's own program. The node's threads never end there.
 //!
 //! The caller of [`run_with`](crate::run_with) can share an `Rc` with the configuration, and so get values from the node
 //! that outlive it. They may point into the locals of its threads.

@@ -1,4 +1,5 @@
-//! Waits that another crate spends in virtual time, while other threads of the node go on.
+//! A hook through which another crate performs a thread's waits in virtual time, while the node's other
+//! threads continue.
 
 use std::{cell::Cell, time::Duration};
 

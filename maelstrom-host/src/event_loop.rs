@@ -1,4 +1,4 @@
-//! The runtime of a thread that carries messages.
+//! The tokio runtime of a thread that carries messages.
 
 use std::{io, panic::resume_unwind};
 

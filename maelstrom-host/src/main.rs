@@ -1,4 +1,4 @@
-//! Hosts a node, or looks after a service. `maelstrom-host --help` lists the commands.
+//! Hosts a node, or administers a service. `maelstrom-host --help` lists the commands.
 
 fn main() -> std::process::ExitCode {
     maelstrom_host::__private::main()

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, fmt};
 
-/// Bytes that are no such text.
+/// The error for bytes that are neither valid UTF-8 nor UTF-16 with a byte-order mark.
 #[derive(Debug)]
 pub(crate) struct Malformed {
     /// The first line with a replacement character.

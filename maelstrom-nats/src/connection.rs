@@ -1,4 +1,5 @@
-//! A connection to NATS that notices a silent server soon, and delivers no message long after it was published.
+//! A connection to NATS that quickly detects a silent server, and never delivers a message long after it was
+//! published.
 //!
 //! A late copy of a request could outlast its idempotency key, and run a second time. The library queues messages for as long as
 //! it reconnects. So a connection gives up after a few attempts, which drops its queue, and its owner opens another.
@@ -27,7 +28,7 @@ pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 /// With the times above, these end well within the minute that a key leaves for the way to its node.
 const RECONNECTS: usize = 6;
-/// How long a message waits for room in the queue.
+/// How long a message waits for free space in the queue.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]

@@ -1,7 +1,9 @@
-//! Tells a silent server from a slow link: a connection lives as long as any bytes arrive.
+//! A keepalive that distinguishes a silent server from a slow link: a connection stays open as long as any
+//! bytes arrive.
 //!
-//! The library counts only whole messages, so its short timeout would end every long transfer. These pings also leave without
-//! waiting for their replies. So a long round trip is no silence, and the server hears of a receiver that is far behind.
+//! The library counts only whole messages, so its short timeout would end every long transfer. These pings
+//! also leave without waiting for their replies. So a long round trip does not count as silence, and the
+//! server hears of a receiver that is far behind.
 
 use std::{
     mem::replace,

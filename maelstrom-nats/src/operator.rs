@@ -1,4 +1,4 @@
-//! An operator's way to the hosts.
+//! The NATS transport for an operator's commands.
 
 use async_nats::{Message, StatusCode};
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! [`Options`]: where NATS is, and who connects to it.
+//! [`Options`]: the addresses of the NATS servers, and the credentials with which to connect.
 
 use std::{fmt, path::PathBuf};
 

@@ -1,4 +1,5 @@
-//! Sends a message of a node or an operator in pieces, if it is larger than the server's `max_payload`. Members use smaller ones.
+//! Sends a message of a node or an operator in pieces, if it is larger than the server's `max_payload`.
+//! Members use smaller pieces.
 //!
 //! Otherwise it would be dropped at each retry, and one large write would stop a replicated service for good. Each piece has the
 //! subject of the message, and the header `Maelstrom-Piece: MESSAGE NUMBER COUNT`. NATS keeps the order of one sender's messages, so a
@@ -13,8 +14,8 @@ use maelstrom_host::__private::MAX_LINE_BYTES;
 
 use crate::connection::{Connection, Outgoing};
 
-/// The size of a piece between members. A server takes a sender for silent until its message is complete, and passes on nothing of it.
-/// Other nodes may have peers whose hosts know no pieces.
+/// The size of a piece between members. A server considers a sender silent until its message is complete, and
+/// passes on nothing of it. Other nodes may have peers whose hosts know no pieces.
 pub(crate) const SMALL_PIECE_BYTES: usize = 64 << 10;
 
 const HEADER: &str = "Maelstrom-Piece";

@@ -40,7 +40,7 @@ struct Tokio {
 
 /// Refuses a thread that runs the tasks of another runtime.
 pub(crate) fn check_thread() -> Result<(), &'static str> {
-    // A thread of `spawn_blocking` has a handle, too. Only a panic tells the two apart.
+    // A thread of `spawn_blocking` has a handle, too. Only a panic distinguishes the two.
     if Handle::try_current().is_ok_and(|outer| panics::does_panic(|| outer.block_on(async {}))) {
         return Err(
             "the node has a tokio runtime of its own, which can't run within another: remove `#[tokio::main]`, \

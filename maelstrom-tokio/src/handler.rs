@@ -1,4 +1,4 @@
-//! Handlers yield as tasks do, although the node's own executor polls them.
+//! Makes handlers yield as tokio tasks do, although the node's own executor polls them.
 
 use std::{
     future::poll_fn,

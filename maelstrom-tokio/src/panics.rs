@@ -1,4 +1,5 @@
-//! Panics of tasks, which tokio would keep in a `JoinHandle` that nobody may read. A panic hook notes them.
+//! Catches panics of tasks with a panic hook, since tokio would keep them in a `JoinHandle` that nobody may
+//! read.
 //!
 //! Tokio's own `UnhandledPanic::ShutdownRuntime` tells neither the message nor the place, and does not cover `spawn_blocking`. It
 //! also drops the other tasks while its queue is borrowed, which aborts the process if one of them has a `JoinSet`.

@@ -1,4 +1,5 @@
-//! What the tasks of one node reach although it is not `Send`. They keep only keys, and find it on the thread of their turn.
+//! Per-node state that tasks use although it is not `Send`. Tasks hold only keys, and look the state up on
+//! the thread that runs their turn.
 
 use std::{
     any::Any,

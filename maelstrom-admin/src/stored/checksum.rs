@@ -9,7 +9,7 @@ use maelstrom::driver_api::RawJson;
 #[derive(Default)]
 struct Level {
     is_object: bool,
-    /// The checksum of a list so far, or of an object's present field.
+    /// The checksum of a list so far, or of an object's current field.
     chain: u32,
     /// The sum over an object's earlier fields. A sum has no order.
     sum: u32,

@@ -1,4 +1,4 @@
-//! The stored types.
+//! The types that members store on disk.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -206,7 +206,7 @@ impl Header {
         Some(self.begun?.index)
     }
 
-    /// An operator's first change starts from the present members.
+    /// An operator's first change starts from the current members.
     pub(super) fn chosen_mut(&mut self) -> &mut BTreeSet<NodeId> {
         self.chosen.get_or_insert_with(|| self.members.names.values().map(NodeId::from).collect())
     }

@@ -1,4 +1,4 @@
-//! The service's data according to one disk.
+//! Reads the service's data from the disk of one member.
 //!
 //! A member learns of a commit later than the client does, so any entry of its log may have been acknowledged. The whole log therefore
 //! counts, as it would if this member won the next election.

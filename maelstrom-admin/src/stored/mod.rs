@@ -1,4 +1,4 @@
-//! What members store, in types of our own, so that no release of openraft changes it.
+//! The storage format of members. It uses types of our own, so that no release of openraft changes it.
 //!
 //! | Part | Content |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! The part of operations that succeeded.
+//! Checks availability: the fraction of operations that succeeded.
 
 use std::str::FromStr;
 

@@ -1,4 +1,4 @@
-//! Clojure's order and hashes of values, which show in Maelstrom's results.
+//! Reproduces Clojure's ordering and hashing of values, which affect Maelstrom's results.
 //!
 //! Source: Clojure 1.12. Its hashes are Austin Appleby's `MurmurHash3`, and its sets are tries over them.
 

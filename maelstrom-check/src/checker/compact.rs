@@ -1,4 +1,5 @@
-//! Sorting and collecting with little machine code, because every user compiles this crate and the workbench.
+//! Sorting and collecting that generate little machine code, to save compile time, because every user
+//! compiles this crate and the workbench.
 //!
 //! The standard library compiles a sort of 10 KB for each closure that compares, and another for each `collect` into an
 //! ordered map. That was a quarter of the code of both crates. The sorts here share one copy, which takes longer on a long

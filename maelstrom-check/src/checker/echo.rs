@@ -8,8 +8,8 @@ use crate::{
 
 /// The checker of `echo`. Invalid if the `echo` of a reply is not what was sent, or if a request failed.
 ///
-/// As in Maelstrom, requests without an answer are no errors. [`check_stats`](super::check_stats) finds it invalid if no
-/// request was answered.
+/// As in Maelstrom, requests without an answer are not errors. [`check_stats`](super::check_stats) finds it
+/// invalid if no request was answered.
 pub fn check_echo(history: &History, _: &Options) -> CheckResult {
     let is_wrong = |(invocation, completion): &(&Operation, &Operation)| match completion.kind {
         Kind::Ok => completion.value.get("echo").unwrap_or(&Value::Null) != &invocation.value,

@@ -27,7 +27,7 @@ pub struct Evidence {
     pub(crate) anomaly: Option<SmolStr>,
 }
 
-/// Returns the kind of anomaly that an explanation begins with, if its checker tells several apart.
+/// Returns the kind of anomaly that an explanation begins with, if its checker distinguishes several.
 pub fn anomaly_of(evidence: &Evidence) -> Option<&str> {
     evidence.anomaly.as_deref()
 }
@@ -169,11 +169,13 @@ pub struct LegalOrder {
     pub first_state: String,
     /// The last operations of the order.
     pub placed: Vec<Placement>,
-    /// Whether it has all operations that were completed before the misfit. If not, the search for it was given up.
+    /// Whether the order has all operations that were completed before `misfit`. If not, the search for it
+    /// was given up.
     pub is_longest: bool,
     /// The operation that can't be linearized.
     pub misfit: Interval,
-    /// Some operations outside the order: those in flight at the misfit's completion, and suspects that failed.
+    /// Some operations outside the order: those in flight at the completion of `misfit`, and suspects that
+    /// failed.
     pub unplaced: Vec<Interval>,
 }
 

@@ -27,7 +27,8 @@ pub fn seconds(ns: u64) -> String {
     format!("{:.2} s", Duration::from_nanos(ns).as_secs_f64())
 }
 
-/// Formats two times in ns with `format`, or with as many digits as tell them apart. Returns `None` if they are the same µs.
+/// Formats two times in ns with `format`, or with as many digits as it takes to distinguish them. Returns
+/// `None` if they are the same µs.
 fn distinct(start: u64, end: u64, format: fn(u64) -> String) -> Option<[String; 2]> {
     let in_seconds = |digits: usize| {
         [start, end].map(|ns| format!("{:.digits$} s", Duration::from_nanos(ns).as_secs_f64()))

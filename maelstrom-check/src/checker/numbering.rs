@@ -1,4 +1,4 @@
-//! Numbers for values, by which arrays can be indexed.
+//! Interns values as numbers, by which arrays can be indexed.
 
 use std::collections::HashMap;
 

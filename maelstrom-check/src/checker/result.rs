@@ -309,7 +309,7 @@ impl CheckError {
         )
     }
 
-    /// Creates the error for an entry whose function is none of the `expected` ones of a workload.
+    /// Creates the error for an entry whose function is not one of the `expected` ones of a workload.
     #[cfg(feature = "edn")]
     pub(super) fn function(entry: &Operation, workload: &str, expected: &str) -> Self {
         let text =

@@ -1,4 +1,4 @@
-//! Recognises the colour codes of a terminal, which nobody sees in a file that is printed there.
+//! Recognises a terminal's colour codes, which are invisible when the file is printed to a terminal.
 //!
 //! They are named only where they keep an entry from being read. A log may have them elsewhere, and a string may contain them.
 

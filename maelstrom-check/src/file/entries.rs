@@ -1,4 +1,5 @@
-//! Makes a history of the entries of a file: adds the fields that may be left out, and refuses those that are misspelt.
+//! Builds a history from the entries of a file: adds the fields that may be left out, and refuses those that
+//! are misspelt.
 
 use std::{collections::BTreeMap, mem};
 

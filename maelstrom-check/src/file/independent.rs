@@ -1,4 +1,4 @@
-//! Histories in which each key is an object of its own, for checkers that know only one.
+//! Splits histories in which each key is an independent object, for checkers that handle only one object.
 
 use std::collections::{BTreeMap, BTreeSet};
 

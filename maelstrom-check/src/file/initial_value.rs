@@ -1,4 +1,4 @@
-//! What an object began with, which a file does not say.
+//! Infers the initial value of an object, which a history file does not record.
 //!
 //! It is taken to be null, 0 or empty. If the history is invalid then, but its first reads suggest another start, it is checked
 //! again from there. Only what is wrong from that start too makes it invalid.

@@ -1,4 +1,4 @@
-//! Finds the entries in JSON, so that `serde_json` needs only one of them in memory.
+//! Splits JSON into entries, so that `serde_json` needs only one of them in memory at a time.
 
 use super::{entries::Entry, input::Input};
 use crate::{

@@ -16,7 +16,7 @@ struct Cost {
 }
 
 impl HistoryFile {
-    /// Fails unless there is room to check a history of this shape.
+    /// Fails unless there is enough memory to check a history of this shape.
     pub(super) fn check_room(&self, shape: Shape) -> Result<(), CheckError> {
         let Cost { per_entry, copies_of_values, per_key } = Cost::of(shape);
         let whole = self.history.len() * limits::ENTRY + self.bytes_of_values;

@@ -1,4 +1,5 @@
-//! Histories as people have them: the files and folders of Jepsen, Maelstrom, Knossos, Elle and Porcupine.
+//! Reads histories in their existing formats: the files and folders of Jepsen, Maelstrom, Knossos, Elle and
+//! Porcupine.
 //!
 //! `input` makes a stream of text, `layout` finds the entries in it, `edn`, `json` and `text_log` parse them, and `entries`
 //! makes a history of them. `shape` compares that with a workload, and `verdict` judges what fits.

@@ -192,7 +192,7 @@ fn is_nemesis(entry: &str) -> bool {
     entry.starts_with(":nemesis")
 }
 
-/// Whether a text that is no entry was meant as one.
+/// Whether a text that is not a valid entry was meant as one.
 fn has_type(text: &str) -> bool {
     let is_type = |word: &str| ["invoke", "ok", "fail", "info"].contains(&word.trim_start_matches(':'));
     text.split_whitespace().nth(1).is_some_and(is_type)

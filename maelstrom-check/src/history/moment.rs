@@ -1,4 +1,4 @@
-//! How explanations say which entry they mean.
+//! Identifies an entry in explanations, by its time or by its place in the file.
 //!
 //! A run of ours has one clock, which its report and its logs share. So its entries are named by their times. The clock of a
 //! file may have any unit and origin, stand still or be missing. So an entry of a file is named by its place: by its line if no

@@ -1,4 +1,4 @@
-//! The entries of a history, for those who need no results of reads.
+//! A cheap view of a history's entries, for code that does not need the results of reads.
 //!
 //! A history keeps the long results of reads packed. `History::operations`, `client_operations` and `invocations` unpack all of
 //! them, and the memory stays in use. So code that sees the history of a set workload uses `History::outline`, and

@@ -1,4 +1,4 @@
-//! Long lists of integers, stored in space that grows with their differences.
+//! Compact storage for long lists of integers, in space that grows with the differences between the lists.
 //!
 //! A read of a set returns what an earlier read of that node did, with a few elements inserted: at the end if the node keeps
 //! a list, in between if it keeps a tree or a hash table. Such a series of lists is stored as its last list, and for each

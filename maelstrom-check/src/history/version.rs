@@ -16,7 +16,7 @@ pub struct Version {
     pub number: u64,
 }
 
-/// A version that is newer than this library, or that is no version number.
+/// A version that is newer than this library, or that is not a version number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VersionError {
     supported: Version,
@@ -28,7 +28,7 @@ impl Version {
     /// The version of a history, which it shares with the other files of its run.
     pub const RUN: Self = Self { format: "run format", number: 1 };
 
-    /// Checks the member `format-version` of a JSON object. Any other text is left to the format's parser.
+    /// Checks the field `format-version` of a JSON object. Any other text is left to the format's parser.
     ///
     /// # Errors
     /// As for [`check`](Self::check).

@@ -1,4 +1,4 @@
-//! Runs that end with nothing but timeouts, as after a deadlock.
+//! Detects runs that end with nothing but timeouts, as after a deadlock.
 //!
 //! The share of failed requests does not show that, because clients that wait send few.
 

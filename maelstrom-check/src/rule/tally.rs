@@ -1,4 +1,5 @@
-//! The tally of how operations and their requests have ended. Every mode asks it whether a test has shown enough.
+//! Counts the outcomes of operations and their requests. Every test mode uses this tally to decide whether a
+//! test has produced enough evidence.
 //!
 //! Runs, files, searches and model checks all take their evidence from a `Tally`.
 
@@ -176,7 +177,7 @@ impl Outcomes {
             (Kind::Info, _) => Outcome::IndefiniteError,
         };
 
-        // An indefinite error is no witness, not even `crash`: a correct node may pass one on.
+        // An indefinite error does not prove a bug, not even `crash`: a correct node may pass one on.
         let is_witness = matches!(name, Some("malformed-reply" | "malformed-request" | "not-supported"));
         let witness = is_witness.then_some(index);
         let failed = usize::from(kind == Kind::Fail);

@@ -1,4 +1,4 @@
-//! Histories that are valid only because nothing in them shows a write.
+//! Detects histories that are valid only because nothing in them observes a write.
 //!
 //! Weak consistency models let every read return the initial state, and the additions to a counter can cancel out. So a node
 //! that stores nothing can pass these checkers. Those of the other workloads find it out.

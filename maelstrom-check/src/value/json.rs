@@ -17,8 +17,8 @@ pub(crate) const MAX_DEPTH: usize = 128;
 /// The number of integers at the start of a list after which [`SimpleValue`] expects only integers.
 const LEADING_INTEGERS: usize = 16;
 
-/// With the feature `arbitrary_precision`, which any crate of a build can enable, `serde_json` passes a number that is no 64-bit
-/// integer to a visitor as a map with this key.
+/// With the feature `arbitrary_precision`, which any crate of a build can enable, `serde_json` passes a
+/// number that is not a 64-bit integer to a visitor as a map with this key.
 const NUMBER_KEY: &str = "$serde_json::private::Number";
 
 impl FromStr for Value {
@@ -149,7 +149,7 @@ fn with_remaining_integers<'de, A: SeqAccess<'de>>(
     Ok(SimpleValue(Value::List(list)))
 }
 
-/// Lists the members of an object, also those with the same key.
+/// Lists the fields of an object, including those with the same key.
 struct MembersVisitor;
 
 impl<'de> Visitor<'de> for MembersVisitor {

@@ -1,4 +1,4 @@
-//! Errors of arguments, reported all at once.
+//! Collects the errors in the arguments, so that they are reported all at once.
 
 use std::{fmt::Display, ops::RangeInclusive, str::FromStr};
 

@@ -1,4 +1,5 @@
-//! The number of operations and faults that options ask for. The history has all of them, in memory.
+//! Estimates the number of operations and faults that the options ask for, since the history keeps all of
+//! them in memory.
 
 use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
 

@@ -1,7 +1,7 @@
-//! Words that were meant as options, but are not read as such.
+//! Detects arguments that were meant as options, but are not parsed as options.
 //!
-//! As in Maelstrom, each word that is no option goes to the node. So `–-nemesis partition`, with the en dash that a
-//! web page has made of a hyphen, runs without partitions.
+//! As in Maelstrom, each word that is not an option goes to the node. So `–-nemesis partition`, with the en
+//! dash that a web page has made of a hyphen, runs without partitions.
 
 use std::slice;
 

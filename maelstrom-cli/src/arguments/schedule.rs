@@ -1,4 +1,5 @@
-//! The file of `--schedule`. It brings its own nodes and clients, so a shrunk run replays with the options of the whole one.
+//! Reads the file of `--schedule`. A schedule specifies its own nodes and clients, so a shrunk run replays
+//! with the options of the original run.
 
 use std::path::Path;
 
@@ -12,7 +13,7 @@ use super::{nodes, warnings};
 
 const MAX_SCHEDULE_MIB: u64 = 64;
 
-/// What the other options leave to a schedule.
+/// The constraints that the other options put on a schedule.
 #[derive(Clone, Copy)]
 pub(super) struct Latitude {
     /// Whether no option names or counts the nodes.

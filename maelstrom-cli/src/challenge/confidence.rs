@@ -1,4 +1,4 @@
-//! Makes the further runs, and says what a pass rests on.
+//! Makes the further runs of a challenge, and reports the evidence on which a pass rests.
 
 use std::io;
 

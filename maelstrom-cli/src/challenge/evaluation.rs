@@ -50,7 +50,7 @@ impl Assessment {
         Self { label, value: String::new(), short, verdict: Some(verdict), remark }
     }
 
-    /// Takes back a miss that a run which fell behind can explain.
+    /// Changes an invalid verdict to unknown, because the run fell behind, which can explain the miss.
     pub(super) fn excuse_lag(&mut self) {
         if self.verdict == Some(Verdict::Invalid) {
             self.verdict = Some(Verdict::Unknown);

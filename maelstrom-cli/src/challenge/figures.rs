@@ -87,7 +87,8 @@ impl Record {
     }
 }
 
-/// Tells programs apart by their contents, since people improve a solution in its place. An argument may name a script.
+/// Returns a checksum of the program's contents, which distinguishes versions of a solution that was edited
+/// in place. An argument may name a script.
 pub(super) fn checksum_of_program(test: &Test) -> u32 {
     let mut checksum = crc32fast::Hasher::new();
     let words = test.options.bin.iter().map(PathBuf::as_path).chain(test.node_args.iter().map(Path::new));

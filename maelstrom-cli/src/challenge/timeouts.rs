@@ -1,4 +1,5 @@
-//! Which of Maelstrom's timeouts a valid run has not met. Ours can be longer, so that no correct solution misses.
+//! Finds which of Maelstrom's timeouts a valid run has exceeded. Our timeouts can be longer, so that no
+//! correct solution fails.
 
 use std::time::Duration;
 

@@ -24,7 +24,8 @@ use crate::{
     stored::check_version,
 };
 
-/// The default of options that a run's folder may know. It tells them from those that are given.
+/// The default value of the options that can be read from a run's folder. It distinguishes them from options
+/// that were given.
 const AUTO: &str = "auto";
 
 const WORKLOAD_HELP: &str = "Workload of the history, which can also be bank or queue.\n\n\

@@ -12,7 +12,8 @@ use crate::Failure;
 
 const BEGINNING: &str = "<!doctype html>";
 
-/// Refuses to replace a file that is no web page. In `check --report history.edn`, that would be the history.
+/// Refuses to replace a file that is not a web page. In `check --report history.edn`, that would be the
+/// history.
 pub(super) fn check_path(path: &Path) -> Result<(), Failure> {
     if !path.is_file() {
         return Ok(());

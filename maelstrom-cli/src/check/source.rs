@@ -1,4 +1,5 @@
-//! What a name on the command line stands for. `check`, `explain` and `serve` take the same.
+//! Resolves a name on the command line to a history or a stored run. `check`, `explain` and `serve` accept
+//! the same names.
 
 use std::path::{Path, PathBuf};
 

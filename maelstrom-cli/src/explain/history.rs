@@ -1,4 +1,4 @@
-//! A history from a file: its verdict with the reasons, or one of its operations.
+//! Explains a history from a file: its verdict with the reasons, or one of its operations.
 
 use maelstrom_check::{
     __private::{Moment, places},

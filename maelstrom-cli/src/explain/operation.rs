@@ -1,4 +1,4 @@
-//! One operation: its outcome, the faults during it, and the messages that it caused.
+//! Explains one operation: its outcome, the faults during it, and the messages that it caused.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The verdict of a stored run, with its reasons and key figures.
+//! Explains the verdict of a stored run, with its reasons and key figures.
 
 use maelstrom_workbench::{
     __private::{

@@ -1,4 +1,4 @@
-//! Gives a new crate the libraries that `cargo workbench` has compiled.
+//! Seeds a new crate's build directory with the libraries that `cargo workbench` has compiled.
 //!
 //! They are copied, not shared, so cleaning, moving or committing the crate affects nothing else. Cargo checks the copy like
 //! any build of its own, and compiles again what does not fit.

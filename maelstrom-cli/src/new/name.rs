@@ -1,4 +1,4 @@
-//! Names of new crates.
+//! Validates the names of new crates.
 
 use std::path::Path;
 

@@ -1,4 +1,5 @@
-//! The workspaces around a new crate. Each one that cargo could load before still loads afterwards.
+//! Checks the workspaces around a new crate. Each one that cargo could load before must still load
+//! afterwards.
 //!
 //! Cargo is asked, since its rules for members have globs, exclusions and implicit members.
 

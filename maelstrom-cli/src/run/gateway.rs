@@ -1,4 +1,4 @@
-//! The way of a request into the cluster, and the status of its answer.
+//! Routes a request into the cluster, and determines the status of its reply.
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 

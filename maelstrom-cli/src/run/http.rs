@@ -1,4 +1,4 @@
-//! `POST /NODE/TYPE` or `POST /TYPE` sends a request, and `GET /` says so.
+//! The HTTP interface of `run`: `POST /NODE/TYPE` or `POST /TYPE` sends a request, and `GET /` explains that.
 
 use std::{net::TcpListener, time::Duration};
 
@@ -81,7 +81,8 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
     }
 }
 
-/// The type of a part's message can have slashes, so only the declarations tell it from a wrong node with a type.
+/// The type of a part's message can have slashes, so only the declarations distinguish it from a wrong node
+/// with a type.
 fn node_and_type<'p>(path: &'p str, gateway: &'p Gateway) -> Option<(&'p str, &'p str)> {
     let declares = |node: &str| gateway.requests.declares(node, path);
     let is_declared = || gateway.nodes.iter().any(|node| declares(node));

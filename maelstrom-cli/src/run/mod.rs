@@ -1,4 +1,4 @@
-//! `run`: a cluster to play with.
+//! `run`: starts a cluster for interactive use.
 //!
 //! `http.rs` and `prompt.rs` both reach it through `gateway.rs`. `requests.rs` has what its nodes say that they handle,
 //! and `status.rs` how they are.

@@ -1,4 +1,4 @@
-//! Requests and faults that a person types.
+//! The interactive prompt, at which a person types requests and faults.
 
 use std::{
     collections::BTreeSet,

@@ -1,4 +1,4 @@
-//! The requests that nodes on our runtime declare, and one of them to try.
+//! The requests that nodes on our runtime declare, and an example request to try.
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,5 @@
-//! Reports of runs that have none: still running, aborted, or made by `demo`.
+//! Generates reports for runs that have none: those that are still running, were aborted, or were made by
+//! `demo`.
 
 use std::{
     fmt::Display,

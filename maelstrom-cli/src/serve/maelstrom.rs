@@ -1,4 +1,4 @@
-//! The runs that Maelstrom itself has stored. It has the same folders, with other files.
+//! Serves the runs that Maelstrom itself has stored. It uses the same folders, with different files.
 
 use std::{
     fs::File,
@@ -47,7 +47,8 @@ pub(super) fn report(store: &Path, path: &str, options: &HistoryOptions) -> io::
     Ok(Response::failure("500 Internal Server Error", error.replace(&store.display().to_string(), "")))
 }
 
-/// Returns the verdict in `results.edn`. That of the whole run is the last member; others are those of checkers.
+/// Returns the verdict in `results.edn`. The verdict of the whole run is the last field; the others belong to
+/// single checkers.
 pub(super) fn verdict(mut results: File) -> &'static str {
     // A shorter file is read from the beginning.
     let _ = results.seek(SeekFrom::End(-TAIL));

@@ -72,7 +72,7 @@ pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
     let listener = listen(&serve.host, serve.port)?;
     let bind = listener.local_addr()?;
 
-    // 0.0.0.0 is no address that a browser opens.
+    // A browser can't open 0.0.0.0.
     let shown = if bind.ip() == Ipv4Addr::UNSPECIFIED {
         SocketAddr::new(Ipv4Addr::LOCALHOST.into(), bind.port())
     } else {

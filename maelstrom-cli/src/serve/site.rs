@@ -1,4 +1,4 @@
-//! What is served at each path: a store with its runs, or one run or history.
+//! Routes each URL path, for a store with its runs, or for one run or history.
 
 use std::{
     io::{self, ErrorKind},

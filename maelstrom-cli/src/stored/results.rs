@@ -18,7 +18,7 @@ pub(crate) const MAX_FILE_MIB: u64 = 1024;
 /// More than any run has. A report has a row for each client.
 pub(super) const MAX_CLIENTS: usize = 1_000_000;
 
-/// The members whose misspelling would go unnoticed.
+/// The JSON fields whose misspelling would otherwise go unnoticed.
 const CHECKED: [&str; 8] =
     ["valid?", "problems", "options", "seed", "nodes", "concurrency", "history-start", "interrupted"];
 const CHECKED_OPTIONS: [&str; 6] =

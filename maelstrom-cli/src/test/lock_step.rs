@@ -1,4 +1,4 @@
-//! Whether a program can be simulated, and what to tell the user of one that can't.
+//! Checks whether a program can be simulated in lock step, and tells the user if it can't.
 
 use std::io;
 

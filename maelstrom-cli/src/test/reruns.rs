@@ -1,4 +1,4 @@
-//! Simulated runs that reruns are compared with.
+//! Records simulated runs, so that reruns can be compared with them.
 
 use std::{
     io,
@@ -93,7 +93,7 @@ impl RunObserver for SpareJournal {
         if *bytes <= MAX_JOURNAL_BYTES {
             events.push(event.clone());
         } else {
-            // A report would take a part for the whole.
+            // A report would present a partial journal as complete.
             *events = Vec::new();
         }
     }

@@ -1,4 +1,4 @@
-//! Where a test's files go. No state of the store keeps a test from its verdict.
+//! The directory for a test's files. A problem with the store never keeps a test from reaching its verdict.
 
 use std::{
     env,

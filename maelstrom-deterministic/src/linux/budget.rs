@@ -1,4 +1,4 @@
-//! The number of nodes' threads in this process, beyond which the model checker drops nodes that it has cached.
+//! The limit on node threads in this process, beyond which the model checker drops nodes that it has cached.
 
 use std::{
     fs,

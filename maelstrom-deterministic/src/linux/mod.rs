@@ -1,4 +1,4 @@
-//! Interception on Linux.
+//! Intercepts the system's clocks and entropy on Linux.
 //!
 //! `symbols` takes the place of the C library's functions in the whole program. They answer from the current `step`,
 //! if the calling thread is in one, and otherwise call the `real` ones. That is not enough, because std's hash keys and

@@ -1,4 +1,5 @@
-//! The functions that take the place of the C library's, since the linker prefers a program's own definitions.
+//! Symbol interposition: functions that replace the C library's, since the linker prefers a program's own
+//! definitions.
 //!
 //! Each has the signature of the original and asks of its caller what that does, which makes `no_mangle` sound.
 //!
@@ -57,7 +58,7 @@ unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint
     };
 
     for (index, byte) in bytes.enumerate() {
-        // SAFETY: the caller has room for `length` bytes, and there are no more.
+        // SAFETY: the caller's buffer holds `length` bytes, and no more are written.
         unsafe { buffer.cast::<u8>().wrapping_add(index).write(byte) };
     }
     length.cast_signed()
@@ -72,7 +73,7 @@ unsafe extern "C" fn clock_gettime(id: clockid_t, time: *mut timespec) -> c_int 
         return unsafe { real::clock_gettime()(id, time) };
     };
 
-    // SAFETY: the caller has room for a time.
+    // SAFETY: the caller's pointer is valid for writing a time.
     unsafe { time.write(to_timespec(now)) };
     0
 }
@@ -265,7 +266,7 @@ unsafe fn real_syscall(number: c_long, [first, second, third, fourth, fifth, six
 
 fn real_time(id: clockid_t) -> Duration {
     let mut time = to_timespec(Duration::ZERO);
-    // SAFETY: there is room for a time.
+    // SAFETY: the pointer is valid for writing a time.
     unsafe { real::clock_gettime()(id, &raw mut time) };
     to_duration(time).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! What the programs of all transports do with their arguments.
+//! Command-line parsing that the programs of all transports share.
 
 use std::{
     any::TypeId,
@@ -12,7 +12,8 @@ use tracing::warn;
 
 use crate::cli::{environment::variable, listen_address::ListenAddress};
 
-/// Unlike [`Parser::parse_from`], it takes a blank variable for unset, and its help shows no variable's value, which may be secret.
+/// Unlike [`Parser::parse_from`], this treats a blank environment variable as unset, and its help shows no
+/// variable's value, which may be secret.
 ///
 /// A variable that should be an address and is none only gets a warning. The node inherits the environment, and may use that name itself.
 pub fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {

@@ -1,4 +1,4 @@
-//! The lines that a command prints. Unlike `println!`, nothing here panics if its stream is closed.
+//! Console output of commands. Unlike `println!`, nothing here panics if its stream is closed.
 
 use std::{
     fmt::Display,

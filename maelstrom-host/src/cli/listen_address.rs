@@ -1,4 +1,4 @@
-//! The value of an option such as `--http`.
+//! Parses the listen address of an option such as `--http`.
 
 use std::{
     fmt, io,

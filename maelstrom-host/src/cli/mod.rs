@@ -1,4 +1,5 @@
-//! What the programs of both transports share as processes: arguments, variables, output, signals and exit statuses.
+//! Process-level code that the programs of both transports share: arguments, environment variables, output,
+//! signals and exit statuses.
 
 pub(crate) mod environment;
 

@@ -1,4 +1,5 @@
-//! The signals that ask a program to stop. One that is ignored at the start, as with `nohup`, stays ignored.
+//! Handles the signals that ask a program to stop. A signal that is ignored at startup, as with `nohup`,
+//! stays ignored.
 
 use std::{future::poll_fn, io, task::Poll};
 

@@ -1,4 +1,5 @@
-//! The attempts that have no reply yet, and when they count as lost. A long poll would otherwise notice that only at its timeout.
+//! Tracks the attempts that have no reply yet, and decides when they count as lost. Without this, a long poll
+//! would notice a lost request only at its timeout.
 //!
 //! An attempt goes through these states, and never back. A reply ends it in either of the first two.
 //!
@@ -18,7 +19,8 @@ use crate::transport::host_status::HostStatus;
 
 /// How long an attempt in doubt waits for a reply that may still come, if it can't be repeated.
 pub(super) const GRACE_TIME: Duration = Duration::from_secs(2);
-/// How long any other waits for a host that is ready. Retries before that would be used up in vain.
+/// How long a repeatable attempt in doubt waits for a host that is ready. Retrying earlier would only waste
+/// retries.
 pub(super) const MAX_DOUBT_TIME: Duration = Duration::from_secs(30);
 /// Older attempts can only time out.
 const MAX_OPEN: usize = 1 << 16;
@@ -41,6 +43,7 @@ struct Attempt {
     doubt: Option<Doubt>,
 }
 
+/// Since when and why an attempt may have been lost.
 #[derive(Clone, Copy)]
 struct Doubt {
     since: Duration,
@@ -69,7 +72,7 @@ impl Attempts {
         }
     }
 
-    /// Takes the client's present session. Returns whether it has changed.
+    /// Records the client's current session. Returns whether it has changed.
     pub(super) fn note_session(&mut self, now: Duration, session: Option<u64>) -> bool {
         if std::mem::replace(&mut self.session, session) == session {
             return false;

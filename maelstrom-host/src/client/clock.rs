@@ -1,6 +1,7 @@
-//! The client's time, which goes on while its machine is suspended.
+//! The client's clock, which keeps running while its machine is suspended.
 //!
-//! `Instant` stands still then, but the service's keys expire. A call would take its key for fresh, and its retry would run again.
+//! `Instant` stands still then, but the service's keys expire. A call would treat its key as fresh, and its
+//! retry would run again.
 
 use std::time::{Duration, Instant, SystemTime};
 

@@ -1,4 +1,5 @@
-//! What a client knows from the hosts' statuses: what kind of service it has, and which host gets an attempt.
+//! Host selection: infers from the hosts' statuses what kind of service the client has, and which host gets
+//! an attempt.
 //!
 //! A client asks for statuses in *rounds*. Silence is counted in those, so its own stalls and idle times count against no host.
 
@@ -39,7 +40,7 @@ pub(super) struct Service {
 struct KnownHost {
     status: HostStatus,
     time: Duration,
-    /// Whether the status has come in the client's present session.
+    /// Whether the status has come in the client's current session.
     is_current: bool,
     silent_rounds: u32,
 }

@@ -31,7 +31,7 @@ const MAX_CALLS: usize = 4_096;
 /// Each transport wraps it in a public type, which documents it.
 pub struct Client<P: ?Sized> {
     jobs: mpsc::UnboundedSender<Job>,
-    /// The room for each type of function, so that long polls can't keep out the write that they wait for.
+    /// A semaphore for each type of function, so that long polls can't lock out the write that they wait for.
     room: Arc<Mutex<BTreeMap<TypeId, Arc<Semaphore>>>>,
     protocol: PhantomData<fn(&P)>,
 }

@@ -1,4 +1,5 @@
-//! The gateway's client. It makes the calls of the typed client with JSON as text, and any of them may be a long poll.
+//! The gateway's untyped client. It makes the same calls as the typed client, with JSON as text, and any of
+//! them may be a long poll.
 
 use std::{
     rc::Rc,
@@ -86,7 +87,8 @@ impl RawClient {
         Ok(Self { jobs: Caller::start(Mode::Raw, connect).await?, is_outage_long: Arc::default() })
     }
 
-    /// Dropping the future ends the call. `room` is kept until the client's thread has dropped the request too.
+    /// Dropping the future ends the call. `reservation` is kept until the client's thread has dropped the
+    /// request too.
     pub(crate) async fn call(&self, request: RawRequest, room: impl Send + 'static) -> Answer {
         let is_outage_long = Arc::clone(&self.is_outage_long);
         let begin = |scope: &Scope<'_>| {

@@ -1,7 +1,8 @@
-//! When the gateway repeats a request that has a key, and when it gives up.
+//! The gateway's retry policy for requests with an idempotency key: when to retry, and when to give up.
 //!
-//! It can't tell a long poll from a request that was lost without a sign. So it repeats each request from time to time, and its earlier
-//! attempts stay open. Once the key could expire on the way, it sends only [follow-ups](maelstrom::driver_api::once::Key::FollowUp).
+//! The gateway can't distinguish a long poll from a request that was lost without a sign. So it repeats each
+//! request from time to time, and its earlier attempts stay open. Once the key could expire on the way, it
+//! sends only [follow-ups](maelstrom::driver_api::once::Key::FollowUp).
 //!
 //! A typed call does not use these rules: the runtime retries it with its caller's timeout and backoff, as in a simulation.
 
@@ -99,7 +100,8 @@ impl Retries {
         let is_from_handler = error.fields().contains_key(FROM_HANDLER);
 
         match error.code() {
-            // With more attempts, the node may only lack the room for another that waits.
+            // After more attempts, the error may only mean that the node has no capacity for another waiting
+            // attempt.
             ErrorCode::Timeout if is_from_handler && self.sent <= MAX_RETRIES_PER_KEY => return Err(error),
             ErrorCode::TemporarilyUnavailable if is_from_handler => {
                 return self.await_others(now, purpose, error);

@@ -1,4 +1,4 @@
-//! The client's rules on generated inputs.
+//! Property tests of the client's rules, on generated inputs.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What the holder of a certificate may do at a host. Nothing here does input or output.
+//! Access control: decides what the holder of a certificate may do at a host. This module does no I/O.
 
 use std::borrow::Cow;
 
@@ -91,7 +91,8 @@ pub(super) fn check_line(sender: &str, line: &[u8]) -> Result<()> {
         return Err(Error::abort(format_args!("it is in the name of `{src:.100}`")));
     }
 
-    // A member obeys whoever is no client.
+    // A member accepts operators' requests from any sender that is not a client, so the host has to refuse
+    // them.
     match body.as_ref().and_then(|body| body.kind.strip_prefix(PREFIX)) {
         Some(name) if Operation::NAMES.contains(&name) => {
             Err(Error::abort(format_args!("only an operator may send `{name}`")))

@@ -1,4 +1,5 @@
-//! When a host stops reading its node's output, so that a burst of replies waits in the node.
+//! Backpressure: decides when a host stops reading its node's output, so that a burst of replies waits in the
+//! node.
 //!
 //! Heartbeats and other clients' replies then wait too. So the host waits only for clients that read quickly. A slow one runs into
 //! the limit of the [connection table](super::connection_table) instead, and loses its connection.

@@ -1,4 +1,4 @@
-//! What a certificate says of its holder. The subject is `O=SERVICE, OU=ROLE, CN=NAME`.
+//! Reads the identity of a certificate's holder. The subject is `O=SERVICE, OU=ROLE, CN=NAME`.
 
 use std::{
     fmt,

@@ -1,4 +1,4 @@
-//! A client's transport. It has a link to each member, so it can follow the leader at once.
+//! The direct transport for a client. It has a link to each member, so it can follow a new leader at once.
 
 use maelstrom::{Error, NodeId, RawPayload, Result, driver_api::once::KEYED};
 use tracing::warn;

@@ -38,7 +38,7 @@ const SILENT_TICKS: u32 = 5;
 const MAX_DELAY: Duration = Duration::from_secs(20);
 /// A longer payload is *long*. It is written in pieces of this size.
 pub(super) const SHORT_BYTES: usize = 64 << 10;
-/// Short frames have room of their own, so that an error can still follow long ones.
+/// Short frames have a budget of their own, so that an error can still be queued behind long frames.
 const MAX_UNSENT_SHORT_BYTES: usize = 16 << 20;
 const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
 /// The host's limit for all its clients takes effect long before this.
@@ -239,7 +239,7 @@ impl Output {
                 _ = ticks.tick() => self.write(&Frame::new(Kind::Ping, 0, "")).await?,
             }
 
-            // Each frame gives its room back once it is written, but the last one only after the flush.
+            // Each frame releases its reservation once it is written, but the last one only after the flush.
             let mut last = None;
             for frame in batch.drain(..) {
                 if frame.deadline.is_none_or(|deadline| Instant::now() < deadline) {

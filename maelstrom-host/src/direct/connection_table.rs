@@ -1,4 +1,5 @@
-//! The limits of a host's connections. Whoever has most gives way, so nobody can keep another out.
+//! Limits the connections of a host. At a limit, the peer with the most connections loses one, so that no
+//! peer can lock out another.
 
 use std::{
     cmp::Reverse,
@@ -64,7 +65,7 @@ impl ConnectionTable {
         self.0.values().filter_map(|accepted| accepted.peer.as_ref())
     }
 
-    /// Makes room for another connection of this holder, or fails.
+    /// Frees a slot for another connection of this holder, or fails.
     pub(super) fn make_for(&mut self, holder: &Holder) -> Result<()> {
         let own = self.peers().filter(|peer| peer.holder == *holder).count();
         let full = |limit: usize| {

@@ -1,8 +1,9 @@
-//! Keeps a dropped authority from coming back with an old copy of the credentials.
+//! Prevents an old copy of the credentials from restoring trust in a certificate authority that was dropped.
 //!
-//! The rule: credentials are refused if they trust an authority that this program knows to be dropped. It learns of a drop from the
-//! folder's list of dropped authorities, or when the folder stops trusting an authority and keeps a later one. Any other change may
-//! be a slip, such as a copy from the wrong `setup`, and can be undone.
+//! The rule: credentials are refused if they trust an authority that this program knows to be dropped. It
+//! learns of a drop from the folder's list of dropped authorities, or when the folder stops trusting an
+//! authority and keeps a later one. Any other change may be a mistake, such as a copy from the wrong `setup`,
+//! and can be undone.
 
 use std::{
     collections::BTreeSet,

@@ -1,4 +1,5 @@
-//! The folder of a member, a client or an operator. A running program reads it again each second, so no change needs a restart.
+//! The credentials folder of a member, a client or an operator. A running program reloads it every second, so
+//! no change needs a restart.
 
 use std::{
     collections::BTreeSet,
@@ -53,7 +54,7 @@ pub(crate) struct Folder(Arc<watch::Sender<State>>);
 
 struct State {
     contents: Arc<Contents>,
-    /// Why the present files are not in use.
+    /// Why the files that are on disk are not in use.
     failure: Option<String>,
     /// The members that a new list must not omit. Only a host knows them.
     voters: Vec<NodeId>,
@@ -301,7 +302,7 @@ fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>, mut dropped:
         thread::sleep(READ_INTERVAL);
         let Some(state) = watched.upgrade() else { return };
 
-        // The data directory may be new, or may have had no room.
+        // The data directory may be new, or may have had no free space.
         dropped.save();
 
         // A copy may be under way, so a change counts only when it is read twice.

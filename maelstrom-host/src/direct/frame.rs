@@ -1,4 +1,4 @@
-//! The unit of a connection. Numbers are big-endian.
+//! The wire format of the frames that a connection carries. Numbers are big-endian.
 //!
 //! | Bytes | Content |
 //! | --- | --- |

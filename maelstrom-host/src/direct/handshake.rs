@@ -1,4 +1,5 @@
-//! The first frames of a connection, and the reasons for which it fails. An error has code 14 if somebody has to change a file.
+//! The handshake: the first frames of a connection, and the reasons for which it can fail. An error has code
+//! 14 (`abort`) if somebody has to change a file.
 
 use std::{io, time::Duration};
 

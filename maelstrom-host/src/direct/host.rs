@@ -1,7 +1,8 @@
-//! A host's transport.
+//! The direct transport for a host.
 //!
-//! It has two links to each other member. One carries the node's lines, in their order: a member takes a message for lost once a later
-//! one is answered, and on a slow network would send it again for ever. The other carries status polls, which must not wait behind those.
+//! It has two links to each other member. One carries the node's lines, in their order: a member considers a
+//! message lost once a later one is answered, and on a slow network would send it again for ever. The other
+//! carries status polls, which must not wait behind those.
 //!
 //! It also has links to its own listed address, so that its status poll finds another host there. Their failure means nothing, since not
 //! every machine can reach its public address.

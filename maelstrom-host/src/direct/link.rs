@@ -1,4 +1,5 @@
-//! A *link* keeps a connection to one member. Each attempt reads the member's address, and looks up its name, anew.
+//! A *link* maintains a connection to one member. Each connection attempt reads the member's address again,
+//! and resolves its name again.
 //!
 //! After a change of that address or of the own certificate, the old connection serves until the new one is up, however long that takes.
 //! It ends earlier only if it breaks, or the other side is no longer trusted.

@@ -1,4 +1,4 @@
-//! The [links](super::link) of one program to all members, and what is known of each.
+//! The [links](super::link) of one program to all members, and the state of each.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

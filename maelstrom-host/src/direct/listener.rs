@@ -1,4 +1,5 @@
-//! Accepts a host's connections, and queues their frames. Clients have their own queue and their own limit, so they can't keep out a member.
+//! Accepts a host's connections, and queues their frames. Clients have their own queue and their own limit,
+//! so they can't lock out a member.
 
 use std::{
     collections::BTreeMap,
@@ -129,7 +130,7 @@ impl Listener {
         self.shared.state().connections.backlog()
     }
 
-    /// Takes the present links to the other members.
+    /// Takes the current links to the other members.
     pub(super) fn tick(&self, links: BTreeMap<NodeId, watch::Receiver<links::State>>) {
         let mut state = self.shared.state();
 

@@ -1,4 +1,4 @@
-//! An operator's transport.
+//! The direct transport for an operator's commands.
 
 use std::{
     cell::Cell,

@@ -1,4 +1,4 @@
-//! Whether the gateway's callers would be served, and whether it refuses them at once.
+//! Tracks the gateway's health: whether its callers would be served, and whether it refuses them at once.
 //!
 //! A probe can be wrong, as when a permission stops only the probe. So while a host says that it is ready, failing probes refuse calls
 //! only if probes have worked before. Even then some calls pass, and the first that is served overrules the probe.
@@ -48,7 +48,7 @@ impl Health {
         self.last_served = Some(now);
     }
 
-    /// Returns the cause of the present outage.
+    /// Returns the cause of the current outage.
     pub(super) fn outage(&self) -> Option<&str> {
         self.outage.as_ref().map(|outage| outage.cause.as_str())
     }

@@ -1,4 +1,5 @@
-//! `POST /TYPE` calls the service. The gateway is an ordinary client of it, and stores nothing.
+//! The HTTP gateway, in which `POST /TYPE` calls the service. The gateway is an ordinary client of the
+//! service, and stores nothing.
 
 mod health;
 mod monitor;

@@ -1,4 +1,4 @@
-//! Probes the service, and tells the gateway's [`Health`] to its log, to `/healthz` and to Prometheus.
+//! Probes the service, and reports the gateway's [`Health`] to its log, to `/healthz` and to Prometheus.
 
 use std::{
     convert::Infallible,

@@ -1,4 +1,4 @@
-//! Reads a request of HTTP as a call, or refuses it.
+//! Parses an HTTP request into a call, or refuses it.
 
 use std::time::Duration;
 
@@ -94,7 +94,7 @@ fn type_of(request: &Request) -> Result<String, Answer> {
     }
 }
 
-/// Only what has arrived takes room, since a length costs nothing to announce.
+/// Only the bytes that have arrived count against the limit, since a client can announce any length for free.
 async fn read_body(mut body: Incoming, share: &mut Share) -> Result<Vec<u8>, Answer> {
     let mut bytes = Vec::new();
 

@@ -1,4 +1,5 @@
-//! Bounds the open requests. A type gets no more than it leaves free, so long polls can't keep out the write that they wait for.
+//! Limits the gateway's open requests. No message type may use more capacity than it leaves free, so long
+//! polls can't lock out the write that they wait for.
 
 use std::{
     collections::HashMap,
@@ -13,7 +14,7 @@ pub(super) struct RequestLimiter {
     bytes_per_request: usize,
 }
 
-/// The room of one request, until it is dropped.
+/// The capacity that one request holds until this is dropped.
 pub(super) struct Share {
     usage: Arc<Mutex<Usage>>,
     kind: Arc<str>,

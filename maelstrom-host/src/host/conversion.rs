@@ -1,4 +1,5 @@
-//! Turns a client's request into a line. A large one can take a second, in which the member's heartbeats must go on, so it gets a thread.
+//! Converts a client's request into a line for the node. A large request is converted on another thread,
+//! since that can take a second, during which the member's heartbeats must continue.
 
 use std::future::pending;
 

@@ -1,4 +1,4 @@
-//! Whether a node keeps crashing, although it runs at the moment.
+//! Detects a crash loop: a node that keeps crashing, even if it is running at the moment.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -24,7 +24,7 @@ impl CrashLoop {
         self.lives.truncate(CRASHES);
     }
 
-    /// `life` is the length of the present one.
+    /// Whether the crash loop continues. `life` is how long the current process has been running.
     pub(super) fn goes_on(&self, life: Duration) -> bool {
         let is_too_short = |earlier: &Duration| life < (*earlier * 2).clamp(MIN_STEADY_LIFE, LONG_LIFE);
         self.lives.len() == CRASHES && self.lives.iter().any(is_too_short)

@@ -1,4 +1,5 @@
-//! The node's directory: what the host finds there, the files that it adds, and whether the storage is still in it.
+//! The node's data directory: what the host finds there, the files that it adds, and whether the storage is
+//! still in it.
 
 use std::{
     fs::{self, File},

@@ -1,4 +1,5 @@
-//! The conversion between the payloads of requests and the lines of a node. Values pass through as text, so that no number is rounded.
+//! Converts between the payloads of requests and the JSON lines of a node. Values pass through as text, so
+//! that no number is rounded.
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -79,8 +80,8 @@ impl<'l> Line<'l> {
 
 /// Returns the line for a request of this type to the node `id`, or an error if the payload is not a JSON object.
 ///
-/// Clients must not be able to send what only nodes may send. So the host chooses the sender; the message is no reply; its type
-/// is the given one, which a transport can restrict; and the result is a single line.
+/// Clients must not be able to send what only nodes may send. So the host chooses the sender; the message is
+/// not a reply; its type is the given one, which a transport can restrict; and the result is a single line.
 pub(super) fn request_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String> {
     match usual_keyed_line(sender, id, kind, payload) {
         Some(line) => Ok(line),

@@ -1,4 +1,4 @@
-//! The lines of the host's log that come from its node, or that others can cause at will.
+//! Logging of the lines that come from the host's node, or that others can trigger at will.
 
 use std::{
     fmt,
@@ -9,13 +9,13 @@ use tracing::warn;
 
 use crate::cli::logging::log_for_node;
 
-/// Within this time, a [`RateLimitedLog`] kind repeats no line,
+/// The time window within which a [`RateLimitedLog`] repeats no line.
 const QUIET_TIME: Duration = Duration::from_secs(10);
-/// and has at most this many.
+/// The maximum number of lines within that window.
 const MAX_RECENT_LINES: usize = 10;
 const MAX_LINE_CHARS: usize = 1_000;
 
-/// A kind of line that could come with each message, and quote it.
+/// A rate limiter for one kind of log line, which each incoming message could trigger and be quoted in.
 #[derive(Default)]
 pub struct RateLimitedLog {
     /// The lines that were written lately, and when.

@@ -1,4 +1,5 @@
-//! The life of the hosted node: its starts, what it has said of itself, and the pauses between its crashes.
+//! The lifecycle of the hosted node: its starts, the status that it has reported, and the pauses before
+//! restarts after crashes.
 
 use std::{
     collections::BTreeMap,
@@ -363,7 +364,7 @@ impl Node {
         self.life.as_ref().and_then(|life| life.asked).map_or(Duration::ZERO, |asked| asked.elapsed())
     }
 
-    /// Returns the length of its present life.
+    /// Returns how long the node's current process has been running.
     pub(super) fn age(&self) -> Duration {
         self.life.as_ref().map_or(Duration::ZERO, |life| life.began.elapsed())
     }

@@ -68,7 +68,8 @@ impl Call {
     fn read(line: &[u8]) -> Option<Self> {
         let RawMessage { src, dest, body } = RawMessage::from_line(str::from_utf8(line).ok()?).ok()?;
 
-        // A member knows of a new one before its host does, and would take an error for that member's answer.
+        // A member learns of a new member before its host does, and would mistake an error for that member's
+        // answer.
         if body.in_reply_to.is_some() || body.payload.kind().starts_with(PREFIX) {
             return None;
         }

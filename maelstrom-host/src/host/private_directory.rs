@@ -1,4 +1,4 @@
-//! Keeps a node's data from other users.
+//! Creates a node's data directory so that other users can't read it.
 
 use std::{
     fs::{self, DirBuilder},

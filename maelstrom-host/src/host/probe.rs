@@ -1,11 +1,13 @@
-//! When a host sends a probe along its clients' path, and when that path counts as broken.
+//! Schedules the health probes that a host sends along its clients' path, and decides when that path counts
+//! as broken.
 
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The host is not healthy before its first success.
+/// The interval until the first probe succeeds. It is short, since the host is not healthy before that.
 const FIRST_INTERVAL: Duration = Duration::from_millis(200);
-/// A failover or a busy handler may delay a reply for this long. A slow member gets a multiple, up to the second time.
+/// How long a failover or a busy handler may delay the reply to a probe. A slow member gets a multiple of
+/// this, up to `MAX_REPLY_TIMEOUT`.
 const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_PATIENCE: Duration = Duration::from_secs(30);
 

@@ -1,4 +1,4 @@
-//! Takes each [probe](super::probe) through the clients' connection, and then through the node.
+//! Sends each [probe](super::probe) through the clients' connection, and then through the node.
 //!
 //! The node gets a `$once` without a key. A member takes that to the leader's instance like any request. There the runtime
 //! refuses it as malformed, without a handler, a write or a line in the log. A type of its own could reach the node's `#[fallback]`.
@@ -65,7 +65,8 @@ impl<T: HostTransport> Supervisor<T> {
         self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref())
     }
 
-    /// A follower can't see that its leader still loads the data, but the leader's host says so. Then patience would only hide the wait.
+    /// A follower can't see that its leader still loads the data, but the leader's host says so. In that
+    /// case, allowing more time would only hide the wait.
     fn failure_of_probe(&self) -> Option<String> {
         let idle_leader = self.node.status().and_then(|own| self.neighbours.idle_leader_of(own));
 

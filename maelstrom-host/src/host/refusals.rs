@@ -1,4 +1,5 @@
-//! What a host says when it must not run. No advice destroys data, since any directory may have the last copy.
+//! The error messages of a host that must not run. None advises a step that destroys data, since any
+//! directory may hold the last copy.
 
 use maelstrom::Error;
 

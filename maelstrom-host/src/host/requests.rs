@@ -1,4 +1,4 @@
-//! The clients' requests that a node has yet to answer, and the counts of all.
+//! Tracks the clients' requests that a node has yet to answer, and counts all requests.
 
 use std::{
     collections::HashMap,

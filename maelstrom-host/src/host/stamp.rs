@@ -1,9 +1,9 @@
-//! The file by which a host knows that a directory is a copy.
+//! The stamp file, by which a host detects that its data directory is a copy.
 //!
-//! On a copy, a member would have forgotten votes and acknowledged writes.
-//! The stamp is a file that holds its own time of creation, which no tool on Linux can copy. The host replaces it all the time, so an old stamp
-//! shows even if it is copied over the present one. It says nothing about the other files or the rollback of a whole disk, which only
-//! the other members can notice, and does not work where files have no such time.
+//! On a copy, a member would have forgotten votes and acknowledged writes. The stamp is a file that holds its
+//! own time of creation, which no tool on Linux can copy. The host replaces it all the time, so an old stamp
+//! shows even if it is copied over the current one. It says nothing about the other files or the rollback of
+//! a whole disk, which only the other members can notice, and does not work where files have no such time.
 
 use std::{
     fs::{self, File},

@@ -1,4 +1,4 @@
-//! The two times that an operator can set for a member.
+//! The two timing options that an operator can set for a member.
 
 use clap::Args;
 use maelstrom_admin::ELECTION_TIMEOUT_MS;

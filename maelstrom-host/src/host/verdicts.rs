@@ -1,4 +1,4 @@
-//! What a host's loop has last concluded, for the health checks on its ports.
+//! The latest health and readiness verdicts of a host's loop, shared with the health checks on its ports.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},

@@ -1,4 +1,5 @@
-//! The HTTP/1.1 server of the gateway and of a host's metrics. It bounds connections, heads and idle times.
+//! The HTTP/1.1 server of the gateway and of a host's metrics. It limits the number of connections, the size
+//! of request heads, and idle time.
 
 mod health;
 mod names;

@@ -1,4 +1,4 @@
-//! The names under which a server shows its OpenAPI document and its metrics.
+//! Checks the `Host` header against DNS rebinding, before a server shows its OpenAPI document or its metrics.
 //!
 //! A web page can let its own name lead to this machine, which is called DNS rebinding. Its GET then looks like that of a program, except
 //! for the name in `Host`. So a name has to be one that no stranger can have, or one that the operator has given this server.

@@ -1,4 +1,4 @@
-//! The socket of one client, which knows whether that client is idle or has left.
+//! A wrapper of one client's socket, which detects whether that client is idle or has disconnected.
 
 use std::{
     io::{self, IoSlice},
@@ -10,7 +10,8 @@ use std::{
 
 use tokio::{io::AsyncWrite, net::TcpStream, select, time::sleep};
 
-/// A client that has closed only its sending side looks like one that has left. So both count as present for this long.
+/// A client that has closed only its sending side looks like one that has left. So both count as connected
+/// for this long.
 const HALF_CLOSE_TIME: Duration = Duration::from_secs(3);
 
 /// A shared reference writes, so the socket can be watched while the library has it.

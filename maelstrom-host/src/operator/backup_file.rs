@@ -1,4 +1,4 @@
-//! The file of a backup. Each line is JSON: a header, the storage's records, and a summary.
+//! The format of a backup file. Each line is JSON: a header, the storage's records, and a summary.
 //!
 //! ```text
 //! {"format":"maelstrom backup","version":1,"service":"shop","time":"2026-12-30T18:00:00Z","generation":9,"origin":4,"source":"majority"}
@@ -26,7 +26,8 @@ use serde_json::{Value, json};
 use crate::{rules::copies::printed_time, text::decode_stream, transport::MAX_LINE_BYTES};
 
 const VERSION: u64 = 1;
-/// No more of a foreign file is parsed, since a `Value` takes many times the memory of its text.
+/// The maximum size of the header. No more of a file that is not a backup is parsed, since a `Value` takes
+/// many times the memory of its text.
 const MAX_HEADER_BYTES: usize = 64 << 10;
 /// A record has to fit in one entry of the log, between brackets.
 pub(super) const MAX_RECORD_BYTES: usize = MAX_BATCH_BYTES - "[]".len();
@@ -213,7 +214,8 @@ impl<R: BufRead> Reader<R> {
         Ok((serde_json::from_value(header).map_err(|error| reader.damage(error))?, reader))
     }
 
-    /// Passes on the text and the meaning of each record. They are sound only if this succeeds.
+    /// Passes the text and the parsed form of each record to `take`. The records can be trusted only if this
+    /// succeeds.
     pub(super) fn read(mut self, mut take: impl FnMut(&str, &Record) -> Result<()>) -> Result<Summary> {
         loop {
             let line = self

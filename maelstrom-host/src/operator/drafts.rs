@@ -1,4 +1,5 @@
-//! Removes the unfinished files of a command that a signal stops. They have a service's data, under names that nobody looks for.
+//! Removes a command's temporary files when a signal stops it. They hold a service's data, under names that
+//! nobody would look for.
 //!
 //! A command may be blocked in a read, so a thread of its own waits for the signal.
 

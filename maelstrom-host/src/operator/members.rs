@@ -1,6 +1,7 @@
 //! Bootstraps a cluster, and changes its members.
 //!
-//! Only an operator bootstraps a cluster. Nodes with empty disks can't tell their first start from the loss of all their data.
+//! Only an operator bootstraps a cluster. Nodes with empty disks can't distinguish their first start from the
+//! loss of all their data.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Says on stderr what a command waits for.
+//! Prints to stderr what a command is waiting for.
 
 use std::{
     cell::Cell,

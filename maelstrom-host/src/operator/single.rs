@@ -1,4 +1,4 @@
-//! What the command `single` does in place of an operator.
+//! Bootstraps the cluster of the command `single`, so that no operator has to.
 
 use maelstrom::{Error, Result};
 use tokio::time::sleep;

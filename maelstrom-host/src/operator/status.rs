@@ -1,4 +1,5 @@
-//! What the command `status` shows: a row for each node, and what keeps the service from being healthy.
+//! The output of the command `status`: a row for each node, and the problems that keep the service from being
+//! healthy.
 
 use std::fmt;
 
@@ -29,7 +30,7 @@ pub(crate) struct Status {
     leader: Option<NodeId>,
     nodes: Vec<Row>,
     problems: Vec<String>,
-    /// What an operator should know, although it is no problem.
+    /// Notes for the operator that are not problems.
     notes: Vec<String>,
 }
 

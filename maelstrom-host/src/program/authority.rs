@@ -1,4 +1,4 @@
-//! The authority of a service, which signs its certificates.
+//! The certificate authority of a service.
 
 use std::{
     path::Path,

@@ -229,7 +229,8 @@ fn describe_project(setup: &Setup, former: Option<&str>, directory: &Path) {
     }
 }
 
-/// A former member's host keeps the data, and takes up no folder that leaves it out.
+/// Warns about members that have a certificate but are not listed. A removed member's host keeps the data,
+/// and does not load a folder that omits it.
 fn warn_of_unlisted(setup: &Setup) {
     for Certificate { holder, .. } in setup.certificates() {
         if holder.role == Role::Member && setup.members.address_of(&holder.name).is_none() {

@@ -1,7 +1,8 @@
 //! The ports for HTTP and for metrics that `setup` and `set-addresses` give to members.
 //!
-//! The rule: a member keeps its port unless another member needs it on the same machine. Callers, installed units and running
-//! containers rely on that port. A new member gets no port below those of the present members, where another deployment may be.
+//! The rule: a member keeps its port unless another member needs it on the same machine. Callers, installed
+//! units and running containers rely on that port. A new member gets no port below those of the current
+//! members, where another deployment may be.
 
 use std::collections::BTreeMap;
 
@@ -62,7 +63,7 @@ pub(super) fn for_metrics(
 
 /// Adds a port for each new member. Containers publish them on one machine. Former members keep theirs, since they may still run or come back.
 ///
-/// `highest` is the highest port of the members that were listed so far. A new port is none of `avoided`.
+/// `highest` is the highest port of the members that were listed so far. No new port is taken from `avoided`.
 pub(super) fn add_for_http(
     ports: &mut Ports,
     members: &Members,

@@ -1,4 +1,5 @@
-//! The directory of `setup`. It has the authority, and the original of each folder, which an operator copies to the machines.
+//! The directory that `setup` creates. It holds the certificate authority and the original of each
+//! credentials folder, which an operator copies to the machines.
 //!
 //! Each command checks everything before it writes, replaces files only whole, and can be repeated after an interruption.
 
@@ -117,7 +118,7 @@ impl Setup {
         let authority = Authority::read(&own(IDENTITY))?;
         let trusted = read_text(&own(AUTHORITIES))?;
 
-        // Each command would write it over the sound ones.
+        // Each command would copy a damaged file over the intact ones.
         if !read_authorities(&own(AUTHORITIES), &trusted)?.contains(&authority.name) {
             return Err(wrong(&own(AUTHORITIES))(format!(
                 "it lacks `{}`, and nothing was changed: copy this file from another participant's credentials",

@@ -1,5 +1,5 @@
-//! Whether a host may run its node, and take requests. An operator's slip must neither lose a write nor stop a healthy majority, which
-//! `tests/slips.rs` checks on generated histories.
+//! Admission control: decides whether a host may run its node and accept requests. An operator's mistake must
+//! neither lose a write nor stop a healthy majority, which `tests/slips.rs` checks on generated histories.
 //!
 //! A host first listens to the others for [`PROBATION`], and then starts its node. It takes requests while it has no *obstacle*, and its
 //! node is of use. A *refusal* stops it, at any time.
@@ -14,7 +14,7 @@
 //! | `Replaced` | restored a backup, and kept a host of the earlier cluster; a mark in the directory says so, or else the reports |
 //! | `OtherCluster` | started another cluster's data under this name, such as a staging copy; [`clusters`](super::clusters) says which gives way |
 //! | `SameId` | started one node twice |
-//! | `OtherProgram` | deployed another service's program, which could convert the data for good if it led |
+//! | `OtherProgram` | deployed another service's program, which could migrate the data for good if it led |
 //!
 //! The cluster comes before the id, because two clusters often use the same ids, and the host that has started first may be the stranger.
 //!

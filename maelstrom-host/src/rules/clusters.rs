@@ -1,4 +1,4 @@
-//! Which of several clusters under one name is the service. The first of these that differs decides:
+//! Decides which of several clusters under one name is the service. The first of these that differs decides:
 //!
 //! 1. A cluster whose hosts have served goes before one that is starting. So no host that starts can stop a running service.
 //! 2. A restored cluster goes before the earlier ones in its line of descent.

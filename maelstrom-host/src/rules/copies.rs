@@ -1,4 +1,5 @@
-//! The copies of their data that nodes keep from before conversions. Only an operator removes one, so `status` lists them all.
+//! Lists the copies of their data that nodes keep from before migrations. Only an operator removes a copy, so
+//! `status` shows them all.
 
 use std::{
     fmt,

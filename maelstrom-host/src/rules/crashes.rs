@@ -1,4 +1,5 @@
-//! Which request or timer is to blame for the end of a node's process, and what its next start must not run.
+//! Decides which request or timer caused the crash of a node's process, and what the node must not run after
+//! its restart.
 //!
 //! The node says what it is running. If the process ends itself, that work is the culprit. A kill may come from an operator as well as
 //! from a lack of memory, so it only makes the work a suspect, unless that has blocked the node or is a suspect already.

@@ -1,7 +1,8 @@
-//! Whether a node's disk has room for its storage.
+//! Decides whether a node's disk has enough free space for its storage.
 //!
-//! The file grows to twice the stored size, and by half that size during a compaction, whose copy takes up to 1.5 times that size. So
-//! a node needs four times its stored size, and room for its largest batches. A member's stored size can double while a member catches up.
+//! The file grows to twice the stored size, and by half that size during a compaction, whose copy takes up to
+//! 1.5 times that size. So a node needs four times its stored size, and space for its largest batches. A
+//! member's stored size can double while a member catches up.
 //!
 //! `status`, the log and the alerts take their figures from this file, and a test compares the manual with it.
 
@@ -16,7 +17,8 @@ use super::{
     report::{NodeState, Report},
 };
 
-/// With less room, a disk is running out. It is the same for a member, whose stored size may have doubled already.
+/// The minimum space, below which a disk counts as running out. It is the same for a member, whose stored
+/// size may have doubled already.
 const LEAST: Room = Room { halves_of_stored: 9, further_bytes: 10_000_000 };
 /// A member counts as a node with twice the stored size.
 const ADVISED: Room = Room { halves_of_stored: 10, further_bytes: 20_000_000 };
@@ -43,7 +45,7 @@ pub(crate) struct StorageState {
     pub(crate) compacts_early: bool,
 }
 
-/// The room that a node has on its disk, and what it stores there.
+/// The disk space that is available to a node's storage, and how much the node stores.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DiskUse {
     room_bytes: u64,
@@ -54,7 +56,7 @@ pub(crate) struct DiskUse {
 /// A number of bytes, as people read it.
 pub(crate) struct Size(pub(crate) u64);
 
-/// The room that a node needs.
+/// The disk space that a node needs.
 #[derive(Clone, Copy, Debug)]
 struct Room {
     halves_of_stored: u64,

@@ -1,4 +1,4 @@
-//! What a node says of its durable timers that wait for a retry.
+//! A node's report of its durable timers that have failed and wait for a retry.
 
 use std::fmt;
 

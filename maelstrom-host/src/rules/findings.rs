@@ -1,4 +1,4 @@
-//! What `status` can find. The text of each problem ends with the next step, and no step destroys data.
+//! The problems that `status` can find. The text of each ends with the next step, and no step destroys data.
 //!
 //! A silent host may only be cut off, and still serve. So a problem may speak of a restore only if it is found while all hosts answer.
 

@@ -34,7 +34,7 @@ pub(crate) struct OperatorView {
 
 pub(crate) struct Health {
     pub(crate) problems: Vec<Problem>,
-    /// What an operator should know, although it is no problem.
+    /// Notes for the operator that are not problems.
     pub(crate) notes: Vec<Note>,
 }
 

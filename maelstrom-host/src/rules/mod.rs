@@ -1,5 +1,6 @@
-//! What hosts and operators conclude from the reports of all hosts. No rule does input or output, or reads a clock, so `tests` can
-//! run generated histories of an operator's slips. `report.rs`, `identity.rs` and `failing_timers.rs` have the facts that the rules use.
+//! The decision rules that hosts and operators apply to the reports of all hosts. No rule does I/O or reads a
+//! clock, so `tests` can run generated histories of an operator's mistakes. `report.rs`, `identity.rs` and
+//! `failing_timers.rs` have the facts that the rules use.
 //!
 //! | File | Question |
 //! | --- | --- |
@@ -10,8 +11,8 @@
 //! | `network.rs` | Can the members reach each other, and for how long do their certificates last? |
 //! | `trust.rs` | Has each host followed a change of the authority? |
 //! | `crashes.rs` | Which request or timer is to blame for a crash? |
-//! | `disk.rs` | Has a node's disk room for its storage? |
-//! | `copies.rs` | Which data from before a conversion does a node keep? |
+//! | `disk.rs` | Has a node's disk enough space for its storage? |
+//! | `copies.rs` | Which data from before a migration does a node keep? |
 //! | `health.rs` | Would the service survive the loss of a member? `findings.rs` has the answers' texts. |
 
 mod admission;

@@ -1,4 +1,5 @@
-//! What `status` concludes from the links and certificates of hosts that connect to each other.
+//! Finds the problems that `status` reports about the links and certificates of hosts that connect to each
+//! other.
 
 use std::collections::BTreeMap;
 

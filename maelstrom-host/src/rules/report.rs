@@ -1,4 +1,4 @@
-//! What a host says of itself to operators and other hosts.
+//! The status report that a host sends to operators and other hosts.
 
 use std::{
     collections::BTreeMap,

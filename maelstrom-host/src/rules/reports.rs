@@ -161,7 +161,7 @@ impl Reports {
         })
     }
 
-    /// Fails if `add-member` would wait in vain, or add a member that can't serve.
+    /// Fails if `add-member` would wait without any chance of success, or add a member that can't serve.
     pub(crate) fn check_applicant(&self, node: &NodeId) -> Result<()> {
         self.require_replicated()?;
 

@@ -1,4 +1,4 @@
-//! Whether a client of one host would be served.
+//! Decides whether a client of one host would be served.
 
 use maelstrom_admin::Role;
 

@@ -1,7 +1,8 @@
-//! Whether each host has followed a change of the authority.
+//! Checks that each host has caught up with a rotation of the certificate authority.
 //!
-//! The rule: a host must be as far as the operator and every other host. Otherwise the next round would lock it out, or it still accepts
-//! a revoked key. That also holds for a host that is no member, since it may have the data.
+//! The rule: a host must be as far as the operator and every other host. Otherwise the next round would lock
+//! it out, or it still accepts a revoked key. That also holds for a host that is not a member, since it may
+//! have the data.
 
 use serde::{Deserialize, Serialize};
 

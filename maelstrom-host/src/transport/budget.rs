@@ -1,4 +1,4 @@
-//! Bounds a queue in bytes. A count is no useful bound, since one message can have megabytes.
+//! Bounds a queue in bytes. A message count is not a useful bound, since one message can have megabytes.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 /// What a queued message takes besides its payload.
 const BYTES_PER_MESSAGE: usize = 256;
 
-/// The room of one message, until it is dropped.
+/// The part of a budget that one message holds until this is dropped.
 pub type Reservation = OwnedSemaphorePermit;
 
 /// A message that exceeds the whole budget gets it alone, or it could never pass.
@@ -43,7 +43,8 @@ impl Budget {
         Arc::clone(&self.free).try_acquire_many_owned(self.cost(bytes)).ok()
     }
 
-    /// Returns the same payload, which keeps its room until its last slice is dropped. That also bounds a library's queue.
+    /// Returns the same payload, which holds its reservation until its last slice is dropped. That also
+    /// bounds a library's queue.
     pub fn admit(&self, payload: Bytes) -> Option<Bytes> {
         let reservation = self.try_reserve(payload.len())?;
         Some(Bytes::from_owner(Reserved { payload, _reservation: reservation }))

@@ -1,4 +1,5 @@
-//! What a client needs of a transport. It sends each message once, and decides nothing about calls.
+//! The interface of a transport for a client. The transport sends each message once, and makes no decisions
+//! about calls.
 
 use bytes::Bytes;
 use maelstrom::{Error, RawPayload, Result};

@@ -1,4 +1,5 @@
-//! What a host needs of a transport. Any message may be lost, but none may arrive twice or minutes late.
+//! The interface of a transport for a host. Any message may be lost, but none may arrive twice or minutes
+//! late.
 
 use bytes::Bytes;
 use maelstrom::{Error, NodeId, Result};

@@ -1,4 +1,4 @@
-//! What a host says of itself to clients.
+//! The status that a host reports to clients.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! What a transport does for a client, a host and an operator. It carries messages, and knows who has sent each. All that follows
-//! from a message is decided elsewhere in this crate.
+//! The interfaces of a transport for a client, a host and an operator. A transport carries messages, and
+//! identifies the sender of each. How a message is handled is decided elsewhere in this crate.
 
 #![expect(async_fn_in_trait, reason = "each transport stays on one thread")]
 

@@ -1,4 +1,5 @@
-//! The names of services, nodes, clients and types. They fit the subjects of NATS on any transport, so that a service can change it.
+//! The rules for the names of services, nodes, clients and message types. On every transport the names must
+//! be valid in NATS subjects, so that a service can switch transports.
 
 use maelstrom::{Error, Result};
 
@@ -45,7 +46,7 @@ pub(crate) fn is_literal(text: &str) -> bool {
     !text.contains(is_special) && !text.split('.').any(str::is_empty)
 }
 
-/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
+/// Fails if a node's id can't be the end of its subject, or would be mistaken for a client's.
 pub(crate) fn check_id(id: &str) -> Result<()> {
     if !is_literal(id) || is_inbox(id) {
         return Err(Error::malformed_request(format_args!(

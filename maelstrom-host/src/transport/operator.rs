@@ -1,4 +1,4 @@
-//! What an operator's commands need of a transport. They have their own timeouts and retries.
+//! The interface of a transport for an operator's commands, which have their own timeouts and retries.
 
 use std::collections::BTreeMap;
 

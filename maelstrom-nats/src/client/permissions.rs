@@ -1,4 +1,5 @@
-//! What the client has learned of its user's permissions. A server lists none: it only reports each subject that it has refused.
+//! Tracks what the client has learned about its user's permissions. A NATS server does not list them: it only
+//! reports each subject that it has refused.
 
 use std::{
     collections::HashMap,

@@ -68,7 +68,7 @@ pub(crate) struct Transport {
 /// A connection, with all that ends when it gives up.
 struct Link {
     connection: Connection,
-    /// Tells its sessions from those of other links.
+    /// Distinguishes this link's sessions from those of other links.
     id: u64,
     permissions: Permissions,
     lame_duck: Arc<Notify>,

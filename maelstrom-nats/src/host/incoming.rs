@@ -1,4 +1,5 @@
-//! Turns the messages of NATS into a host's mail. Who has sent one follows from its [subject](crate::subjects).
+//! Converts NATS messages into a host's incoming messages. The sender of each is derived from its
+//! [subject](crate::subjects).
 
 use async_nats::{Message, StatusCode};
 use maelstrom::{Error, Result};

@@ -1,4 +1,4 @@
-//! A host's transport. `mailboxes` has its connections, and `incoming.rs` reads their messages.
+//! The NATS transport for a host. `mailboxes` has its connections, and `incoming.rs` reads their messages.
 
 mod client_connection;
 mod incoming;

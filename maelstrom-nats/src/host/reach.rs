@@ -1,4 +1,5 @@
-//! What a host concludes from a status poll at each of its NATS servers: which of them it could use, and whether it should leave its own.
+//! Evaluates a status poll at each of a host's NATS servers: which servers the host could use, and whether it
+//! should leave its current one.
 
 use std::{
     cmp::Reverse,

@@ -1,4 +1,4 @@
-//! Keeps the host's password from its node.
+//! Hides the host's NATS password from its node.
 
 use std::{env, process::Command};
 

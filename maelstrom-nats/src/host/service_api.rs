@@ -73,7 +73,7 @@ pub(super) fn answer(
 pub(super) fn error_headers(error: &Error) -> String {
     let printable = |letter: char| if matches!(letter, ' '..='~') { letter } else { '?' };
     let text: String = error.text().trim().chars().take(MAX_HEADER_CHARS).map(printable).collect();
-    // Tools take an empty header for a success.
+    // Tools treat an empty header as a success.
     let text = if text.is_empty() { "error" } else { &text };
     let code = error.code().number();
 

@@ -1,4 +1,5 @@
-//! A place for one value between two threads. A channel would `park`, and the thread may be within `park` already.
+//! A one-value slot for passing data between two threads. A channel would call `park`, and the thread may be
+//! within `park` already.
 
 use std::{
     sync::{Condvar, Mutex, PoisonError},

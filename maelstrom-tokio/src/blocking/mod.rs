@@ -109,7 +109,7 @@ impl Gate {
     /// Continues the closures whose pause is over, and begins those that are queued. Returns whether any has run.
     ///
     /// # Panics
-    /// If they can't take turns with the node. That is no failure of the node, so it ends the test.
+    /// If they can't take turns with the node. That is not a failure of the node, so it ends the test.
     pub(crate) fn end_turn(&self) -> bool {
         self.pool.turns.fetch_add(1, Ordering::Relaxed);
         self.continue_paused();

@@ -138,7 +138,7 @@ impl Worker {
         }
     }
 
-    /// Returns without a step if the node has ended, or has had no turn for the time `patience`.
+    /// Returns without a step if the node has ended, or has had no turn for the time `idle_timeout`.
     fn await_order(&self, orders: &Mailbox<Order>, patience: Duration) {
         let turns = || self.pool.turns.load(Ordering::Relaxed);
         let mut standstill = Duration::ZERO;

@@ -1,4 +1,4 @@
-//! The reads and transfers of a bank's history.
+//! Parses the reads and transfers of a bank's history.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The sums that some numbers can make.
+//! Computes the subset sums of a list of numbers.
 
 use crate::checker::compact::CompactSort;
 
@@ -22,7 +22,7 @@ pub(super) struct TooLarge;
 impl Sums {
     pub(super) const MAX_RANGES: usize = 1 << 14;
 
-    /// After so many steps only a few ranges are kept, so that each further number takes little time.
+    /// After this number of steps, only a few ranges are kept, so that each further number takes little time.
     const MAX_STEPS: usize = 1 << 24;
     const FEW_RANGES: usize = 16;
 

@@ -1,4 +1,4 @@
-//! Committed offsets that go back.
+//! Detects committed offsets that go backwards.
 //!
 //! The workload does not say how soon one client's commit is visible to others, or whether a lower one counts. So only this
 //! is an error: a process has committed an offset of a key, or read it, and later reads a lower one, or none, though no

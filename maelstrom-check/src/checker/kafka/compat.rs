@@ -1,4 +1,5 @@
-//! Maelstrom's checker of logs, with the histories on which it fails, and what it does not see.
+//! Reproduces Maelstrom's Kafka checker, including the histories on which it fails and the errors that it
+//! misses.
 
 use super::{
     EMPTY_GRAPH,
@@ -12,7 +13,7 @@ use crate::{
     history::History,
 };
 
-/// The greatest offset for which there is room: Maelstrom's checker has an array entry for each.
+/// The greatest offset that Maelstrom's checker can hold, since it has an array entry for each.
 const MAX_OFFSET: i64 = 100_000_000;
 
 /// The types of errors that Maelstrom's checker does not have.

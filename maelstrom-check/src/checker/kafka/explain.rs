@@ -1,4 +1,4 @@
-//! Explains errors.
+//! Explains the errors in a Kafka history.
 
 use super::{
     commits::LostCommit,

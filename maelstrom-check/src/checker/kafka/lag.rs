@@ -1,4 +1,4 @@
-//! How long polls lagged behind the ends of the logs.
+//! Measures how long polls lagged behind the ends of the logs.
 
 use std::collections::{BTreeSet, HashMap};
 

@@ -1,4 +1,4 @@
-//! The log of each key, and messages that are in the wrong place or missing.
+//! Reconstructs the log of each key, and finds messages that are misplaced or missing.
 
 use super::operations::{Key, MessageId, Operations};
 use crate::checker::{

@@ -1,4 +1,5 @@
-//! The polls that show that a message is missing. Without one, nobody may have been able to read it.
+//! Finds the polls that prove that a message is missing. Without such a poll, it may be that nobody had a
+//! chance to read the message.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! Checks logs that are appended to and polled.
+//! Checks Kafka-style logs, which clients append to and poll.
 //!
 //! Maelstrom's checker is Jepsen's `kafka`.
 

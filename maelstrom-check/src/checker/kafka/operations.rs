@@ -1,4 +1,4 @@
-//! Sends, polls and assigns, with numbers for keys and for the messages of each key.
+//! Parses sends, polls and assigns, and numbers the keys and the messages of each key.
 
 use std::{
     borrow::Cow,
@@ -239,7 +239,7 @@ impl<'h> Operations<'h> {
     }
 
     fn key(&mut self, key: &'h Value) -> usize {
-        // Polls have keys as members of objects, so that each key is a string.
+        // In polls, keys are the keys of JSON objects, so each key is a string.
         self.key_named(key.as_str().map_or_else(|| Cow::Owned(key.to_string()), Cow::Borrowed))
     }
 

@@ -1,4 +1,4 @@
-//! Polls and sends that do not follow the order of the log.
+//! Detects polls and sends that do not follow the order of the log.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

@@ -1,4 +1,4 @@
-//! Messages that should not have been polled, or not yet.
+//! Detects messages that should not have been polled, or not yet.
 //!
 //! Cycles are found by sorting instead of a graph search. Every cycle has a poll that ended before the send of one of
 //! its messages began, so merging these spans of time finds every component that Elle's search finds.

@@ -1,4 +1,4 @@
-//! When the reply that a client got fits that of a model.
+//! Decides whether the reply that a client got matches that of a model.
 
 use std::fmt;
 

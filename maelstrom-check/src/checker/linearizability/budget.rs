@@ -1,4 +1,4 @@
-//! How much searches may do, and how the objects of a history share it.
+//! The step and memory budget of the searches, and how the objects of a history share it.
 
 use crate::limits;
 
@@ -57,7 +57,7 @@ pub(super) struct SharedBudget {
 }
 
 impl SharedBudget {
-    /// Returns the budget of an object with so many calls, if its share is so many steps.
+    /// Returns the budget of an object with `calls` calls, whose share is `share` steps.
     pub(super) fn of_object(self, share: u64, calls: usize) -> Budget {
         let calls = calls as u64;
         let mut steps = share.max(self.per_object).max(self.per_call * calls);

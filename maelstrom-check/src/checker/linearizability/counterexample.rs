@@ -112,9 +112,10 @@ impl<S: Specification> Counterexample<'_, S> {
         format!("; up to there, the history would be linearizable {condition} {}", format::list(&named, "or"))
     }
 
-    /// Returns the suspects among the calls before the one after `prefix`, by completion: without any one of them the history
-    /// would be linearizable up to that one. If there are none, returns `true` with those failed calls that would make it so, had one taken
-    /// effect. A call that takes too long to try is no suspect.
+    /// Returns the suspects among the calls before the one after `prefix`, by completion: without any one of
+    /// them the history would be linearizable up to that one. If there are none, returns `true` with those
+    /// failed calls that would make it so, had one taken effect. A call that takes too long to try is not a
+    /// suspect.
     ///
     /// The call that can't be linearized need not be one of them: often an earlier call is wrong, which could be linearized
     /// only because an indeterminate call may have happened.

@@ -1,4 +1,5 @@
-//! Linearizability to the sequential specification of any protocol. The workbench implements it for nodes.
+//! Checks linearizability against the sequential specification of any protocol. The workbench implements the
+//! specification for nodes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -121,9 +122,10 @@ type Senders = fn(&History, Process) -> Option<&str>;
 pub(super) struct Exchange<'h> {
     pub(super) request: Request<'h>,
     pub(super) sender: Option<&'h str>,
-    /// `None` if it is unknown. If it is no result, the exchange only compares it, and has no effect.
+    /// The reply, or `None` if it is unknown. If it is a refusal rather than a result, it is only compared,
+    /// and the exchange has no effect.
     pub(super) returned: Option<Returned<'h>>,
-    /// Whether the model has to return the same even if that is no result.
+    /// Whether the model has to return the same reply even if that is not a result.
     is_strict: bool,
     pub(super) is_one_way: bool,
 }

@@ -1,4 +1,5 @@
-//! Checks the calls on each object by themselves: a history is linearizable if those on each object are.
+//! Checks the calls on each object separately. Linearizability is a local property: a history is linearizable
+//! if the calls on each object are.
 
 use std::{collections::BTreeMap, thread};
 
@@ -90,8 +91,8 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     Ok((result.caused_by(cause), results))
 }
 
-/// Checks so many objects, with so many calls each. Those that stay unknown are checked again with what the others have
-/// left of the budget.
+/// Checks `objects` objects, where `calls` returns the number of calls on each. Objects whose verdict stays
+/// unknown are checked again with the budget that the others have left.
 fn in_rounds<'h>(
     objects: usize,
     calls: impl Fn(usize) -> usize + Sync,
@@ -210,7 +211,8 @@ fn in_parallel<'i, T: Sync, R: Send>(
     })
 }
 
-/// Returns the names of keys in results: their JSON, and strings without quotes where that is no other key's name.
+/// Returns the names of keys in results: their JSON, and strings without quotes where that is not another
+/// key's name.
 fn names<'k>(keys: impl Iterator<Item = &'k Value> + Clone) -> Vec<String> {
     let mut taken: BTreeMap<String, usize> = BTreeMap::new();
     let plain = |key: &Value| key.as_str().map_or_else(|| key.to_string(), str::to_owned);

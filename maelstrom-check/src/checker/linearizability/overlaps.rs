@@ -1,4 +1,4 @@
-//! Which calls overlap, and so can be linearized next.
+//! Computes which calls overlap, and so can be linearized next.
 
 use super::{
     budget::Budget,

@@ -36,7 +36,7 @@ pub trait Receiver: StateMachine {
 /// Starts a machine in its first state.
 pub(super) type Start<'s> = &'s (dyn Fn() -> Box<dyn Receiver> + Sync);
 
-/// A state machine that takes each message for a request.
+/// A state machine that treats each message as a request.
 pub(super) struct RequestsOnly(pub(super) Box<dyn StateMachine>);
 
 /// Like [`model::check_state_machine`]. A one-way message may have happened at any time after it was sent.

@@ -1,4 +1,4 @@
-//! Searches for an order in which all calls on an object are legal.
+//! Searches for a linearization: an order in which all calls on an object are legal.
 //!
 //! The search linearizes one call after another. Calls that succeeded are sorted by completion, and a configuration keeps
 //! how many of them, from the first on, are linearized: the prefix. Beyond it, only calls can be linearized that were
@@ -53,7 +53,8 @@ impl Calls {
 pub(super) enum Outcome {
     Linearizable,
     NotLinearizable(Frontier),
-    /// The budget is exhausted, after so many configurations. This prefix of the successful calls is linearizable.
+    /// The budget was exhausted after `explored` configurations. The first `prefix` successful calls are
+    /// linearizable.
     Exhausted {
         prefix: usize,
         explored: usize,
@@ -182,7 +183,7 @@ struct Search<'c, S> {
     explored: usize,
     steps: u64,
     bytes: u64,
-    /// The memory of a configuration in `seen` or in `tasks`, with the room that they keep for growing.
+    /// The memory of a configuration in `seen` or in `tasks`, including their spare capacity.
     bytes_each: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The objects that a history can have in place of keys, and the words for them.
+//! The single register or lock of a history without keys, and the words that explanations use for it.
 
 use super::specification::State;
 

@@ -1,4 +1,4 @@
-//! Errors that a model has, and that pass only because they are not compared with it.
+//! Finds errors that a model also returns, and that pass only because they are not compared with the model.
 //!
 //! A node may refuse a request for reasons that no model knows, so most codes pass in any state. But if the model has the same
 //! refusal, its author will believe that it is checked.
@@ -20,7 +20,7 @@ use crate::{
 pub struct Refusal {
     request: String,
     error: String,
-    /// The name of the error. All codes that a node defines share one name.
+    /// The numeric code, if the node defines it, since all such codes share one name.
     own_code: Option<i64>,
 }
 
@@ -36,7 +36,7 @@ pub struct UncomparedErrors {
 }
 
 impl Refusal {
-    /// Returns `None` if the answer to this type of request is no error.
+    /// Returns `None` if the answer to this type of request is not an error.
     pub fn new(request: &str, answer: &Answer) -> Option<Self> {
         Self::of(request, answer.borrowed())
     }

@@ -113,8 +113,9 @@ impl<'h> Queue<'h> {
         Ok(())
     }
 
-    /// Takes results of another type than all elements for dequeues of unknown outcome, and returns the error for the first. A
-    /// batch, an envelope or `:empty` is no invention of the queue.
+    /// Treats results whose type differs from that of all enqueued elements as dequeues of unknown outcome,
+    /// and returns the error for the first. A batch, an envelope or `:empty` is not an element that the queue
+    /// has invented.
     fn set_aside_other_types(&mut self, keywords: &Keywords) -> Option<CheckError> {
         let enqueued = || self.elements.iter().filter(|(_, it)| it.attempts() > 0).map(|(value, _)| *value);
         let example = enqueued().next()?;

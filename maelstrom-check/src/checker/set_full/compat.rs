@@ -1,4 +1,4 @@
-//! Maelstrom's rule for elements, which takes only the read into account that was invoked last.
+//! Maelstrom's rule for the elements of a set, which considers only the read that was invoked last.
 
 use super::elements::{Element, Outcome};
 use crate::{

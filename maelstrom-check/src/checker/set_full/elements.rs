@@ -1,4 +1,4 @@
-//! The elements of a set, with the reads that decide about each.
+//! The elements of a set, each with the reads that decide its outcome.
 
 use std::{borrow::Cow, cmp::Reverse, mem};
 

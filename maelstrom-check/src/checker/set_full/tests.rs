@@ -1,4 +1,4 @@
-//! The checker gives the same result for packed reads as for reads that are lists of values.
+//! Tests that the checker gives the same result for packed reads as for reads that are lists of values.
 
 use std::collections::BTreeSet;
 

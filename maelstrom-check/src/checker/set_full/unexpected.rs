@@ -1,4 +1,4 @@
-//! Reads of elements that should not be there, which Maelstrom's checker does not see.
+//! Detects reads of elements that should not be in the set, which Maelstrom's checker misses.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,7 +9,7 @@ use crate::{
     limits::fits_into_memory,
 };
 
-/// An element in a hash table that is growing, with room for a short text.
+/// The memory of an element in a hash table that is growing, including space for a short text.
 const BYTES_PER_ELEMENT: usize = 8 * size_of::<Value>();
 
 /// Reads with unexpected elements, by kind.

@@ -1,4 +1,4 @@
-//! Maelstrom's judgement of transactions, where it differs from ours.
+//! Reproduces Maelstrom's verdict on transactions, where it differs from ours.
 
 use super::{
     Analysis,

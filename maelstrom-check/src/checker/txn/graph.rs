@@ -55,8 +55,8 @@ impl<T: Copy + Default> Rows<T> {
 /// An edge: its source, and its target with the relations.
 pub(super) type Edge = (u32, (u32, u8));
 
-/// Fails if there is no room for a graph of these edges. Their number can be the square of that of the transactions: if all
-/// overlap, or all read the same value.
+/// Fails if there is not enough memory for a graph of these edges. Their number can be the square of that of
+/// the transactions: if all overlap, or all read the same value.
 pub(super) fn check_size(edges: &[Edge]) -> Result<(), CheckError> {
     // The list may double once more, and the graph is made beside it.
     const BYTES_PER_EDGE: usize = 3 * size_of::<Edge>();

@@ -87,7 +87,8 @@ impl AnomalyCases {
         cases.explanation.get_or_insert_with(|| (explain(), Evidence::default()));
     }
 
-    /// Makes the next case of an anomaly the one in words, if the present one is a longer cycle.
+    /// Makes the next case of an anomaly the one that is explained in words, if the current one is a longer
+    /// cycle.
     pub(super) fn forget_cycle_longer_than(&mut self, length: usize, anomaly: Anomaly) {
         if let Some(cases) = self.by_anomaly.get_mut(&anomaly) {
             cases.explanation.take_if(|(_, evidence)| cycle_length(evidence) > length);

@@ -1,4 +1,4 @@
-//! Edges of real time, and of the order of each process.
+//! The real-time and process-order edges of the dependency graph.
 
 use std::collections::{HashMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! Gives each number, character, instant and UUID one form, however it is spelt.
+//! Normalises each number, character, instant and UUID to one form, however it is spelt.
 //!
 //! Source: `LispReader.java` and `instant.clj` of Clojure.
 

@@ -1,4 +1,4 @@
-//! The syntax. `tests/checkers/file_values.rs` has the rule for which values are equal.
+//! Tests of the EDN syntax. `tests/checkers/file_values.rs` tests which values are equal.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! Makes JSON of the entries of one file, so that two values of clients are equal if and only if they are equal in Clojure.
+//! Converts the entries of one file to JSON, so that two values of clients are equal if and only if they are
+//! equal in Clojure.
 //!
 //! What JSON lacks becomes a string: a keyword its name, anything else its EDN. If a value of another kind had that string
 //! first, the kind is added: after `:a`, `"a"` is `a (string)`. So a file that has only one of them equals the same in JSON.
@@ -33,7 +34,7 @@ pub(in crate::file) struct Values {
     /// Only those of a queue are kept, since no other checker asks for the type of a value.
     pub(in crate::file) keywords: Keywords,
     has_queue: bool,
-    /// The line of the present entry.
+    /// The line of the current entry.
     line: usize,
 }
 
@@ -270,7 +271,7 @@ fn object(form: &Form) -> Option<&[Form; 3]> {
 fn each(forms: Vec<Form>, convert: impl FnMut(Form) -> Result<Value, ReadError>) -> Result<Value, ReadError> {
     let mut values = forms.into_iter().map(convert).collect::<Result<Vec<_>, _>>()?;
 
-    // Collecting may have left room to spare.
+    // Collecting may have left spare capacity.
     values.shrink_to_fit();
     Ok(Value::List(values))
 }

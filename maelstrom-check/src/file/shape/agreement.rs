@@ -1,4 +1,5 @@
-//! Signs that a history is of another test, although each of its operations has the shape.
+//! Detects signs that a history comes from a different test, even though each of its operations has the
+//! expected shape.
 //!
 //! A checker would blame the system for them. But a system that goes wrong does so in some operations, and these are in all.
 

@@ -1,4 +1,4 @@
-//! Compares the operations of a history with a shape.
+//! Finds the operations of a history that do not match a shape.
 
 use super::{
     form::{Form, pair},
@@ -89,7 +89,7 @@ impl Shape {
         if self.has_keys { pair(value).map(|(_, value)| value) } else { Some(value) }
     }
 
-    /// Says what a misfit is, and what it should be. `place` says where an entry is in the file.
+    /// Says what a mismatch is, and what was expected. `place` says where an entry is in the file.
     pub(super) fn describe(
         self,
         misfit: Misfit,

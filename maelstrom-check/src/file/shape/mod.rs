@@ -1,8 +1,9 @@
-//! The rule that no checker sees a file that it may misunderstand: all operations have one shape of the workload.
+//! Validates a history file, so that no checker sees one that it may misunderstand: all operations must match
+//! one *shape* of the workload, which is a set of functions with the forms of their arguments and results.
 //!
-//! `table` declares the shapes with the forms of `form`. `misfit` compares each operation with a shape, and `agreement` the
-//! operations with each other. `translation` rewrites what fits, and `foreign` names the tests that don't.
-//! `odd_results` lets the rest of a history be checked if only a few results don't fit.
+//! `table` declares the shapes with the forms of `form`. `mismatch` compares each operation with a shape, and
+//! `agreement` the operations with each other. `translation` rewrites what fits, and `foreign` names the
+//! tests that don't. `odd_results` lets the rest of a history be checked if only a few results don't fit.
 //!
 //! With `Options::compat`, a file of one of Maelstrom's workloads is exempt from this rule.
 
@@ -173,7 +174,7 @@ impl HistoryFile {
         }
     }
 
-    /// Says where else the operation of a misfit would belong.
+    /// Returns a hint that says where else the mismatching operation would belong.
     fn hint_at_entry(&self, workload: &str, shape: Shape, misfit: Misfit) -> Option<String> {
         let other_half = self.history.other_half(misfit.position);
         let invoked = other_half.map_or(misfit.position, |other| other.min(misfit.position));

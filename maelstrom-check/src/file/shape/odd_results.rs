@@ -1,4 +1,5 @@
-//! Sets aside the few results of a history that have no shape, so that they hide no bug in the others.
+//! Sets aside the few results of a history that do not match its shape, so that they don't hide a bug in the
+//! others.
 //!
 //! Their operations get an unknown outcome. That says less than any result, so what is still invalid was so before.
 

@@ -1,4 +1,4 @@
-//! Rewrites a history that has a shape in the terms that checkers know.
+//! Translates a history that matches a shape into the operations that the checkers know.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Whether the nodes of `kafka` share their committed offsets.
+//! Checks whether the nodes of `kafka` share their committed offsets.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

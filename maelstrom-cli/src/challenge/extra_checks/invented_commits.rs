@@ -1,4 +1,4 @@
-//! Whether a node of `kafka` lists a committed offset that no client has committed.
+//! Checks whether a node of `kafka` lists a committed offset that no client has committed.
 //!
 //! A listed offset is wrong if it is more than one above every commit of its key so far, where a key without commits counts as 0. The
 //! margin allows a solution to store the next offset. Offsets may be sparse, so the next one can be further away. Therefore a message

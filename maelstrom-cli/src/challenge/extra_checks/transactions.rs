@@ -1,4 +1,4 @@
-//! What the histories of `txn-rw-register` show beside their anomalies.
+//! Checks the histories of `txn-rw-register` for mistakes other than their anomalies.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! Which failures of a run count against a solution.
+//! Decides which failures of a run count against a solution.
 //!
 //! No correct solution may fail a further run. So such a run has only the challenge's own faults, and only a wrong result counts.
 //! Slowness excuses only what slowness can cause. Such a failure is tried again, with much more time or without the latency, and stands
@@ -16,13 +16,13 @@ use crate::arguments::Test;
 
 /// A poll that reads each message from a service takes longer than the usual timeout, as soon as messages take any time.
 const POLL_TIMEOUT_S: u32 = 60;
-/// The time for clients and for the recovery before a simulated run counts as wrong. It suffices for nodes that work off all requests
-/// one by one.
+/// The client timeout and the recovery time, in seconds, before a simulated run counts as wrong. It suffices
+/// for nodes that process all requests one by one.
 const PATIENCE_S: u32 = 600;
 /// The time for the recovery in real time, in which the user waits. It is twice as long as any partition of a challenge.
 pub(super) const REAL_TIME_PATIENCE_S: u32 = 45;
 
-/// The name of the checker whose failure alone is no wrong result.
+/// The name of the checker whose failure alone does not make the results wrong.
 const AVAILABILITY: &str = "availability";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +107,7 @@ impl Judgement {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SecondChance {
     Cleared,
-    /// The repetition at this position has failed without an excuse.
+    /// The repetition at this position has failed in a way that a busy machine can't explain.
     Failed(usize),
     Undecided,
 }

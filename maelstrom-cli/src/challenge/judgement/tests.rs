@@ -1,4 +1,4 @@
-//! The rules for slowness, on recorded runs.
+//! Tests of the rules for slow solutions, on recorded runs.
 
 use maelstrom_workbench::{Diagnostic, checker::Options, history::History};
 

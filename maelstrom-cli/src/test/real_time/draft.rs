@@ -1,4 +1,5 @@
-//! A run whose files are kept only if it turns out to matter. It can't be repeated to get them later.
+//! A run whose files are kept only if the run turns out to matter. A run in real time can't be repeated to
+//! get them later.
 
 use std::{
     fs, io,

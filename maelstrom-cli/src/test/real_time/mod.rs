@@ -1,4 +1,5 @@
-//! Many runs of processes in real time: what sweeps, shrinking and challenges share for a program that can't be simulated.
+//! Runs many tests of processes in real time. Sweeps, shrinking and challenges share this code for a program
+//! that can't be simulated.
 
 mod draft;
 mod shrink;

@@ -1,4 +1,4 @@
-//! Watches over many runs in real time: shows their progress, and stops them at the time limit or on a signal.
+//! Supervises many runs in real time: shows their progress, and stops them at the time limit or on a signal.
 
 use std::{
     io::{self, IsTerminal},

@@ -1,4 +1,4 @@
-//! Missing and repeated runs in the joined shards of sweeps.
+//! Detects missing and repeated runs in the joined shards of sweeps.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -82,7 +82,7 @@ struct Results {
 enum EarlyEnd {
     TimeLimit(Duration),
     Signal(i32),
-    /// A node did not start. Further runs would mostly wait for it in vain.
+    /// A node did not start. Further runs would mostly time out waiting for it.
     NoStart,
     /// A run could not be made, or its result could not be written.
     Error(io::Error),

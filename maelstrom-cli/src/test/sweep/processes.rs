@@ -77,7 +77,8 @@ pub(super) fn run_all(
     Ok(supervisor.signal().map(EarlyEnd::Signal).or(end).or(at_limit))
 }
 
-/// Returns the runs that show what a run costs, and the others. Each row has one of the former, and there are at least so many.
+/// Splits the jobs into the first runs, which measure what a run costs, and the rest. Each row has one of the
+/// first runs, and there are at least `at_least` of them if the jobs suffice.
 fn split(jobs: &[Job], at_least: usize) -> (Vec<&Job>, Vec<&Job>) {
     let (mut first, mut rest) = (Vec::new(), Vec::new());
     for row in jobs.chunk_by(|one, other| Arc::ptr_eq(&one.plan, &other.plan)) {
@@ -127,8 +128,8 @@ fn run(
     Ok(run.set_up_failed.then_some(EarlyEnd::NoStart))
 }
 
-/// Says where a run is, with what the table has no room for: why it did not start, and whether the machine
-/// may be to blame.
+/// Says where a run is, with the details that don't fit into the table: why it did not start, and whether the
+/// machine may be to blame.
 fn describe_failure(run: &Run, folder: &str) -> String {
     let mut lines = Lines(format!("seed {} is {}, and stored in {folder}\n", run.seed, run.verdict()));
 

@@ -71,7 +71,7 @@ pub(super) struct Record {
     verdict: String,
     pub(super) availability: Option<f64>,
     pub(super) messages_per_op: Option<f64>,
-    /// A sweep file may lack this member.
+    /// A sweep file may lack this field.
     pub(super) bytes_per_op: Option<f64>,
     /// The bytes of the whole run.
     #[serde(default)]
@@ -89,7 +89,7 @@ pub(super) struct Record {
     pub(super) warnings_by_kind: BTreeMap<String, String>,
     /// The command that reproduces it.
     pub(super) again: String,
-    /// A sweep file may lack this member.
+    /// A sweep file may lack this field.
     pub(super) place: Option<Place>,
     /// Whether its nodes were processes in real time, so that `again` need not give the same run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -105,7 +105,7 @@ pub(super) struct Record {
 /// The place of a run in its sweep, by which a table finds missing shards.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Place {
-    /// The options that tell the sweep from others in the same file.
+    /// The options that distinguish the sweep from others in the same file.
     pub(super) sweep: String,
     /// The number of the run, from 1.
     pub(super) run: usize,
@@ -201,7 +201,7 @@ fn parse(line: &str) -> Result<Record, InputError> {
     let json = Json::parse(line)?;
     Format::Sweep.check_json(line).map_err(|error| json.error(error))?;
 
-    // The errors of `serde` name no member, and it would take a misspelt one for missing.
+    // The errors of `serde` don't name the field, and it would treat a misspelt field as missing.
     let members = json.members()?;
     check_members(&members)?;
     let record: Record = json.decode("the line", "the result of a run")?;

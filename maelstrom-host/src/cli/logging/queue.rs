@@ -1,4 +1,5 @@
-//! The lines on their way to the log. A thread writes them, so a log that nobody reads costs lines, and stops nothing.
+//! A bounded log queue, drained by a writer thread. When it is full, it drops lines rather than block the
+//! program.
 
 use std::{
     io::Write,
@@ -16,14 +17,16 @@ use tracing::Level;
 
 use crate::transport::budget::{Budget, Reservation};
 
-/// The longest wait for the log's reader.
+/// How long a line of the node waits for free space in the queue before it is dropped.
 const PATIENCE: Duration = Duration::from_millis(500);
 const FLUSH_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct LogQueue {
     lines: mpsc::Sender<(String, Reservation)>,
-    /// Each kind of line has its own room, so a talkative node crowds out no line of its host.
+    /// The capacity for the host's own lines. The node's lines have a separate budget, so a verbose node
+    /// can't crowd out a line of its host.
     prompt: Budget,
+    /// The capacity for the node's lines.
     patient: Budget,
     /// The number of lines that were dropped since the last write.
     dropped: Arc<AtomicU64>,
@@ -52,7 +55,8 @@ impl LogQueue {
         self.send(self.prompt.try_reserve(line.len()), line);
     }
 
-    /// Waits for a reader that is merely slower than the writer, but only once for one that has stopped.
+    /// Queues a line of the node, and waits for free space if the log's reader is merely slow. If the reader
+    /// has stopped, only the first line waits, and later ones are dropped at once.
     pub(super) async fn push_patiently(&self, line: String) {
         let mut reservation = self.patient.try_reserve(line.len());
 

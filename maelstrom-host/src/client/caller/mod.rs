@@ -1,5 +1,6 @@
-//! The client's thread. An engine makes its calls, so their timeouts, retries and keys are those that nodes have in tests. Here each
-//! attempt becomes one request of a [`ClientTransport`].
+//! The client's background thread. A node engine makes the calls, so they have the same timeouts, retries and
+//! idempotency keys as the calls of nodes in tests. Each attempt becomes one request of a
+//! [`ClientTransport`].
 
 mod watching;
 

@@ -1,4 +1,5 @@
-//! How a client finds the hosts of its service, keeps their statuses fresh, and leaves a connection that leads to none.
+//! Host discovery: finds the hosts of the client's service, keeps their statuses fresh, and leaves a
+//! connection that reaches no host.
 
 use std::time::Duration;
 
@@ -116,7 +117,7 @@ impl<T: ClientTransport> Caller<T> {
                 return condition(self);
             }
 
-            // A new session is no event.
+            // The transport has no event for a new session, so wake up regularly.
             if let Ok(event) = timeout(FIRST_PAUSE, self.transport.next()).await {
                 self.receive(event);
             }

@@ -1,4 +1,5 @@
-//! What a host tells Prometheus. A scrape reads only what the host has noted, so it never reaches the node.
+//! The Prometheus metrics of a host. A scrape reads only what the host has recorded, so it never reaches the
+//! node.
 
 mod disk;
 mod requests;

@@ -1,4 +1,4 @@
-//! Requests, errors and latency by type.
+//! Metrics of requests, errors and latency, by message type.
 //!
 //! Clients choose types, so only the node can make one a label: by declaring it, or by answering it without an error.
 

@@ -1,4 +1,4 @@
-//! `/metrics` and the health checks.
+//! Serves `/metrics` and the health checks over HTTP.
 
 use hyper::{Method, StatusCode};
 use prometheus::{Registry, TEXT_FORMAT, TextEncoder};

@@ -1,4 +1,5 @@
-//! The host's side of the file in which a node says what it is running, which of its timers fail, and how much it stores.
+//! The host's side of the activity file, in which a node reports what it is running, which of its timers
+//! fail, and how much it stores.
 //!
 //! The file has no name, so nothing is left behind. A node on another runtime leaves it empty.
 

@@ -1,4 +1,5 @@
-//! One run of the node's program. Tasks serve its pipes, because a node does not read its input while its output is blocked.
+//! The child process that runs the node's program. Separate tasks serve its pipes, because a node does not
+//! read its input while its output is blocked.
 
 mod activity;
 mod input;
@@ -38,9 +39,9 @@ use self::{
 use super::{HostConfig, private_directory::create_private_directory};
 use crate::transport::budget::Reservation;
 
-/// While this much input waits for a busy node, it gets no more,
+/// The maximum input that may be queued for a busy node.
 const MAX_WAITING_BYTES: usize = 64 << 20;
-/// and from this much on no requests of clients. So they leave room for its peers.
+/// The queued input above which clients' requests are refused, which leaves capacity for the node's peers.
 const MAX_WAITING_BYTES_FOR_CLIENTS: usize = 32 << 20;
 /// How long a node may go on after its output has ended.
 const EXIT_TIME: Duration = Duration::from_secs(5);

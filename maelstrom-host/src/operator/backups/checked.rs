@@ -42,7 +42,8 @@ struct Chunker<W> {
 }
 
 impl CheckedBackup {
-    /// Reads a file, a member's copy from before a conversion, or stdin for `-`. A copy that names no service belongs to `service`.
+    /// Reads a file, a member's copy from before a migration, or stdin for `-`. A copy that names no service
+    /// belongs to `service`.
     pub(in crate::operator) fn read(path: &Path, service: Option<&str>) -> Result<Self> {
         if is_copy_of_member(path) {
             return Self::read_from(path.display(), BufReader::new(spool_directory(path, service)?));

@@ -1,4 +1,4 @@
-//! Where a backup goes. Nothing appears there before the backup is complete.
+//! The destination of a backup. Nothing appears there before the backup is complete.
 
 use std::{
     fmt,

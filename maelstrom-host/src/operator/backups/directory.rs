@@ -1,4 +1,5 @@
-//! Takes a backup from the directory of a stopped member or bare node, or from the copy that one has kept before a conversion.
+//! Takes a backup from the directory of a stopped member or bare node, or from the copy that it kept before a
+//! migration.
 
 use std::{
     fs,

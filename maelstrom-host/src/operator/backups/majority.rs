@@ -1,4 +1,5 @@
-//! Ends the wait for a leader that can't come, and says which member to back up instead.
+//! Stops waiting for a leader when no majority is available to elect one, and says which member to back up
+//! instead.
 
 use std::{
     cmp::Reverse,

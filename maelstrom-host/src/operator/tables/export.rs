@@ -1,4 +1,4 @@
-//! Writes the files of a backup. It keeps one record in memory at a time, and the names of the fields.
+//! Exports a backup as files. Only one record at a time and the names of the fields are kept in memory.
 //!
 //! Whatever can't have a file stays in `runtime.records`, such as a map whose name the file system refuses. So nothing is lost.
 
@@ -40,7 +40,8 @@ struct Exporter<'d> {
     manifest: Manifest,
     /// The entries of a map follow each other, so one open file is enough.
     map: Option<OpenMap>,
-    /// The records that are no entries. Only the catalogs, which come later, tell the values of fields among them.
+    /// The records that are not entries of a map. Only the catalogs, which come later, say which of them are
+    /// the values of fields.
     others: BufWriter<File>,
     catalogs: Batch,
 }
@@ -64,7 +65,7 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
     outcome
 }
 
-/// Nothing appears at `directory` before the whole backup has been read and found sound.
+/// Nothing appears at `directory` before the whole backup has been read and verified.
 fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Path) -> Result<()> {
     if directory.symlink_metadata().is_ok() {
         return Err(Error::precondition_failed(format_args!(

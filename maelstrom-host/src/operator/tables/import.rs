@@ -1,4 +1,4 @@
-//! Makes a backup of the files in a directory, once the program has started on their data.
+//! Imports the files in a directory into a backup, after checking that the program starts on their data.
 
 use std::{collections::BTreeSet, fs, io, path::Path};
 
@@ -133,7 +133,8 @@ fn check_owners(tables: &[Table], exported: &Snapshot, description: &Description
             && description.versions.get(part).unwrap_or(&0) > stored_versions.get(part).unwrap_or(&0)
     };
 
-    // A later version may convert the field, and a node without durable fields may read it through `ctx.storage()`.
+    // A later version may migrate the field, and a node without durable fields may read it through
+    // `ctx.storage()`.
     let is_abandoned = |Field { part, name }: &Field| {
         stored.iter().any(|field| (&field.part, &field.name) == (part, name) && !field.is_former)
             && description.fields().any(|field| field.part == *part)
@@ -168,7 +169,7 @@ fn add_tables(data: &mut Snapshot, tables: &[Table], description: &Description) 
         data.apply(&table.records());
     }
 
-    // A conversion may write to any field, also in another part, and so could overwrite the new data.
+    // A migration may write to any field, also in another part, and so could overwrite the new data.
     if let Some(table) = new.first()
         && needs_conversion(data, &description.versions)
     {

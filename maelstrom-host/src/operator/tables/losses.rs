@@ -1,6 +1,7 @@
-//! What an import is about to lose, although the program starts on its data.
+//! Finds the data that an import would lose even though the program starts on it.
 //!
-//! Only new and changed files are looked at. Each finding is a warning, since a user may mean it, except for a misspelt member.
+//! Only new and changed files are looked at. Each finding is a warning, since a user may mean it, except for
+//! a misspelt field.
 
 use std::{
     fmt,
@@ -22,7 +23,7 @@ use super::{
 };
 use crate::cli::console::escape;
 
-/// No more members of one file get a warning of their own.
+/// The maximum number of JSON fields per file that get a warning of their own.
 const MAX_NAMED_MEMBERS: usize = 10;
 
 /// The value of a timer: its clock, and nanoseconds.
@@ -85,7 +86,7 @@ fn unread_members(
         return Ok(Vec::new());
     }
 
-    // What an earlier version has left in the data is no slip of the user, unless the user has changed it.
+    // What an earlier version has left in the data is not the user's mistake, unless the user has changed it.
     let before = exported.and_then(|exported| exported.members.as_ref());
     let now = before.map_or_default(|before| table.member_checksums(before));
     let mut members: Vec<&UnreadMember> = members.iter().collect();
@@ -121,7 +122,7 @@ fn unread_members(
     Ok(warnings)
 }
 
-/// The file of a plain value has no member `value`.
+/// Returns a field's path as the user sees it. The file of a plain value has no JSON key `value`.
 fn shown_path(table: &Table, path: &str) -> String {
     let path = match table.shape {
         Shape::Map => path,
@@ -130,7 +131,7 @@ fn shown_path(table: &Table, path: &str) -> String {
     escape(&format!("{path:.200}"))
 }
 
-/// Returns a warning for each clock that has due timers, and none if any value is no timer.
+/// Returns a warning for each clock that has due timers, or no warnings if any value is not a timer.
 fn due_timers(table: &Table, unix_time: Duration, running_time: Duration) -> Vec<String> {
     let timers = table.values().map(|(line, value)| Some((value.read::<Deadline>().ok()?, line)));
     let timers: Vec<(Deadline, usize)> = timers.collect::<Option<_>>().unwrap_or_default();

@@ -1,4 +1,5 @@
-//! A checksum for each member that the rows of a file have. With it, an import knows the members that were exported as they are now.
+//! A checksum for each JSON field in the rows of a file. An import uses them to find the fields that are
+//! unchanged since the export.
 
 use std::collections::BTreeMap;
 
@@ -29,18 +30,18 @@ impl MemberChecksums {
         }
     }
 
-    /// Whether both have this member, with the same values.
+    /// Whether both have this JSON field, with the same values.
     pub(super) fn has_same(&self, other: &Self, path: &str) -> bool {
         self.sums.get(path).is_some_and(|sum| other.sums.get(path) == Some(sum))
     }
 
-    /// Whether it is certain that no row has this member.
+    /// Whether it is certain that no row has this JSON field.
     pub(super) fn lacks(&self, path: &str) -> bool {
         !self.is_partial && !self.sums.contains_key(path)
     }
 
     fn add(&mut self, Member { path, value, .. }: &Member<'_>) {
-        // Tools add `null` for the members that only other rows have.
+        // Tools add `null` for the fields that only other rows have.
         let checksum = || if *value == "null" { 0 } else { crc32fast::hash(value.as_bytes()) };
 
         if let Some(sum) = self.sums.get_mut(*path) {

@@ -1,4 +1,4 @@
-//! The name of a field's file.
+//! Chooses the file name for a durable field.
 
 use std::fmt::Write;
 

@@ -45,7 +45,7 @@ struct DeclaredField {
     has_timers: bool,
 }
 
-/// The members that the program does not read, by their fields.
+/// The JSON fields that the program does not read, by durable field.
 pub(super) type Unread = BTreeMap<Field, Vec<UnreadMember>>;
 
 #[derive(Deserialize)]
@@ -56,7 +56,7 @@ pub(super) struct UnreadMember {
     pub(super) rows: usize,
     /// The place of one of those rows.
     pub(super) place: String,
-    /// A member of the program that this row lacks, and whose name differs only in case or punctuation.
+    /// A field of the program that this row lacks, and whose name differs only in case or punctuation.
     pub(super) meant: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the text of a file, as tools and people save it.
+//! Parses the rows of a file, in the forms in which tools and people save it.
 //!
 //! The rows of a map may be on one line each, spread over lines, or in one array. Keys and values stay text, so no number is rounded.
 
@@ -23,7 +23,7 @@ pub(super) struct BadLine {
     pub(super) cause: String,
 }
 
-/// A further member would be a column that the import drops.
+/// One row of a map. Unknown JSON keys are refused, since each would be a column that the import drops.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = "an object with `key` and `value`")]
 struct Entry<'t> {

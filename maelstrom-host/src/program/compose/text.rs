@@ -1,4 +1,4 @@
-//! The text of the Compose file.
+//! Generates the text of the Compose file.
 //!
 //! By this text, [`from_yaml`](super::from_yaml) recognizes the stored files that have no `deployment.json`. So give that
 //! module a copy before the first change.

@@ -1,4 +1,5 @@
-//! `slips.rs` has the slips beside a running service. The tests here are about starts, restorations and plain services.
+//! Tests of the rules for starts, restores and plain services. `slips.rs` tests an operator's mistakes beside
+//! a running service.
 
 mod former;
 mod slips;

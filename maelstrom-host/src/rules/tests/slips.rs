@@ -1,5 +1,6 @@
-//! Generated histories: a service runs beside the directories of other clusters, and its operator makes one slip after the other.
-//! After each, the operator takes the steps that `status` names. `CASES=` sets the number of histories.
+//! Generated histories: a service runs beside the directories of other clusters, and its operator makes one
+//! mistake (a *slip*) after another. After each, the operator takes the steps that `status` names. `CASES=`
+//! sets the number of histories.
 
 use std::{collections::BTreeSet, env};
 

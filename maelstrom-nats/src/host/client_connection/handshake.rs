@@ -1,4 +1,4 @@
-//! Connects to the server of the members' connection, with the same login and the same demands on TLS.
+//! Connects to the same server as the members' connection, with the same login and the same TLS requirements.
 
 use std::{io, net::SocketAddr, path::Path, sync::Arc};
 

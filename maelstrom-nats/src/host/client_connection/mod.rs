@@ -1,8 +1,9 @@
 //! A host's second connection to NATS, for all that clients send and receive.
 //!
-//! The server passes on any bytes as a subject or a header. `async-nats` takes some of those for a broken connection, and splits
-//! subjects where the server does not. So it can't carry clients' messages, and this module speaks the little of NATS's protocol that
-//! they need. The library still chooses the server, and notices its failure: this connection follows that of the members.
+//! The server passes on any bytes as a subject or a header. `async-nats` mistakes some of those for a broken
+//! connection, and splits subjects where the server does not. So it can't carry clients' messages, and this
+//! module speaks the little of NATS's protocol that they need. The library still chooses the server, and
+//! notices its failure: this connection follows that of the members.
 
 mod handshake;
 mod protocol;
@@ -46,7 +47,7 @@ pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// dropped.
 pub(super) struct ClientConnection {
     input: mpsc::Receiver<(Incoming, Option<Reservation>)>,
-    /// Tells it from the host's other connections.
+    /// Distinguishes this connection from the host's other connections.
     pub(super) id: u32,
     output: mpsc::UnboundedSender<Command>,
     unsent: Budget,

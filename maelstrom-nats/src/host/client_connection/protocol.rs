@@ -1,5 +1,5 @@
-//! Reads what a NATS server sends. Only the server's own blanks, line feeds and sizes decide where something ends, so no byte of a
-//! client can break the connection. Headers are skipped unread.
+//! Parses the NATS protocol as a server sends it. Only the server's own blanks, line feeds and sizes delimit
+//! items, so no bytes from a client can break the connection. Headers are skipped unread.
 
 use std::{io, time::Duration};
 

@@ -1,6 +1,7 @@
 //! Polls the hosts' status at each server that a host was given, on connections of its own.
 //!
-//! From its own server, a host can't tell a lost route from a stopped host, and each reconnection on suspicion would cost open calls.
+//! From its own server, a host can't distinguish a lost route from a stopped host, and each reconnection on
+//! suspicion would cost open calls.
 
 use std::{io, time::Duration};
 

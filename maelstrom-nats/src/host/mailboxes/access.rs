@@ -1,7 +1,8 @@
-//! Whether the server lets requests reach a host, and its replies leave.
+//! Probes whether the NATS server's permissions let requests reach a host, and let its replies leave.
 //!
-//! A probe publishes a few empty messages, and ends with a ping. The server works in order, so each of them has come back or has been
-//! refused before the pong. Such a refusal alone is no failure, since a host needs no right to publish them.
+//! A probe publishes a few empty messages, and ends with a ping. The server works in order, so each of them
+//! has come back or has been refused before the pong. Such a refusal alone is not a failure, since a host
+//! needs no right to publish them.
 
 use std::{cell::Cell, mem::take};
 

@@ -1,6 +1,7 @@
-//! Keeps the clients' connection open, subscribed, and at the server of the members' one.
+//! Keeps the clients' connection open, subscribed, and on the same server as the members' connection.
 //!
-//! When the host leaves a server that still runs, the former connection serves until the new one has been up for a while, and is then drained.
+//! When the host leaves a server that still runs, the old connection serves until the new one has been up for
+//! a while, and is then drained.
 
 use std::{
     cell::Cell,
@@ -27,7 +28,7 @@ use crate::{
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
 /// Both connections are in the queue group for this long. No server confirms that the others have heard of a subscription.
 const OVERLAP_TIME: Duration = Duration::from_secs(1);
-/// A former connection gets this long for its drain.
+/// The timeout for draining an old connection.
 const DRAIN_TIME: Duration = Duration::from_secs(2);
 
 pub(in crate::host) struct Clients {
@@ -120,7 +121,7 @@ impl Clients {
         }
     }
 
-    /// Lets the present connection outlast the members' session.
+    /// Lets the current connection outlast the members' session.
     pub(super) fn prepare_to_leave(&mut self) {
         if let Some(link) = &mut self.current {
             link.is_leaving = true;

@@ -1,4 +1,4 @@
-//! Attends to the members' connection, also while the host's loop is busy.
+//! Reads the members' connection, even while the host's loop is busy.
 
 use std::{
     collections::BTreeMap,

@@ -32,7 +32,8 @@ pub(super) const USER: &str = "node";
 pub(super) const QUEUE_GROUP: &str = "nodes";
 /// A task empties the subscriptions at once, so these are only for a burst.
 const CAPACITY: usize = 16_384;
-/// The host waits while its queue is full, so this has room for the pieces and pings of the longest line to four members.
+/// The host waits while its queue is full, so this capacity suffices for the pieces and pings of the longest
+/// line to four members.
 const QUEUE_CAPACITY: usize = 8_192;
 /// Further messages to nodes are dropped. The largest batch fits in once for each of four members.
 const MAX_UNSENT_BYTES: usize = 200 << 20;

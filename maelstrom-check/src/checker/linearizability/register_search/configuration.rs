@@ -1,4 +1,5 @@
-//! What an order of the calls so far leaves for those to come.
+//! A configuration of the search: the state that a linearization of the calls so far leaves for the remaining
+//! calls.
 
 use std::{iter, ops::Range, rc::Rc};
 

@@ -1,4 +1,4 @@
-//! Searches for an order of the calls on a register, where many overlap or are indeterminate.
+//! Searches for a linearization of the calls on a register, when many of them overlap or are indeterminate.
 //!
 //! The [general search](super::search) tries the subsets of the calls in flight. It is quickest where those are few, so it
 //! gets a few steps for each call. What it leaves goes through two stages that know what a register is:
@@ -7,7 +7,7 @@
 //! 2. A [`sweep`] takes configurations from one completion to the next, by the [`moves`] that the due call needs. It keeps
 //!    only a few. If it drops the others, it can find an order; if it merges them, it can show that there is none. Where
 //!    the first kind is stuck, both are repeated from further back and with more configurations, until one succeeds
-//!    ([`bounds`]). With room for all configurations they are the same, so in the end one does.
+//!    ([`bounds`]). With capacity for all configurations they are the same, so in the end one does.
 //!
 //! The two kinds of sweep are what optimization calls restricted and relaxed decision diagrams.
 
@@ -29,14 +29,15 @@ use super::{
     specification::{Specification, State},
 };
 
-/// The steps of the general search before the other stages: so many, and so many for each call.
+/// The steps of the general search before the other stages: a fixed number, plus a number for each call.
 const GENERAL_STEPS: u64 = 5_000;
 const GENERAL_STEPS_PER_CALL: u64 = 30;
 
-/// Up to so many calls, the general search is done before a sweep is set up.
+/// Up to this number of calls, the general search is done before a sweep is set up.
 const FEW_CALLS: usize = 16;
 
-/// The steps that go into a counterexample once the verdict is known: so many, and so many for each call.
+/// The steps that go into a counterexample once the verdict is known: a fixed number, plus a number for each
+/// call.
 const FRONTIER_STEPS: u64 = 20_000_000;
 const FRONTIER_STEPS_PER_CALL: u64 = 1_000;
 

@@ -29,7 +29,7 @@ use crate::checker::compact::CompactCollect;
 /// The steps of the budget that it takes to make a configuration.
 const CONFIGURATION_COST: u64 = 3;
 
-/// What becomes of configurations for which there is no room.
+/// What happens to the configurations that exceed the capacity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Excess {
     /// The excess configurations are dropped. Each remaining one is the result of a legal order, so a prefix
@@ -44,7 +44,7 @@ pub(super) enum Excess {
 pub(super) struct Moves<'w, 'p> {
     pub(super) window: &'w Window<'p>,
     pub(super) excess: Excess,
-    /// How many heads or tails there is room for.
+    /// The maximum number of heads or tails.
     pub(super) room: usize,
     /// The remaining steps, and the remaining bytes for the configurations in `following`.
     pub(super) budget: Budget,
@@ -62,7 +62,7 @@ struct Due {
 /// Where sequences of cas lead.
 struct Walk {
     found: Vec<Configuration>,
-    /// Whether there was no room for all, and something has to stand in for the others.
+    /// Whether the capacity was exceeded, so that a merged configuration has to stand in for the rest.
     needs_merge: bool,
 }
 
@@ -111,7 +111,8 @@ impl Moves<'_, '_> {
         Ok(())
     }
 
-    /// Returns the other values that one call can give the register. A refusal that is owed excludes the present one.
+    /// Returns the other values that one call can give the register. A refusal that is owed excludes the
+    /// current one.
     fn next_values(&mut self, from: &Configuration) -> Result<BTreeSet<State>, Exhausted> {
         let window = self.window;
         self.budget.try_spend(1 + window.groups.len() as u64)?;

@@ -1,4 +1,4 @@
-//! Takes a limited number of configurations through the completions of a history.
+//! A beam search that carries a limited number of configurations through the completions of a history.
 
 use std::{cmp::Reverse, rc::Rc};
 

@@ -1,4 +1,4 @@
-//! Elle's own search for cycles, for results that have to be exactly its.
+//! Elle's own search for cycles, for results that have to match Elle's exactly.
 //!
 //! It follows all paths from every transaction, in the order of its hash maps, takes the first cycle that it finds, and
 //! gives up if that one is of another kind. So it can miss cycles, or name another one. Source: Elle 0.2.2, and the hash

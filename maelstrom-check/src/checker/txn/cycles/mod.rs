@@ -28,7 +28,8 @@ use super::{
     rel::{PROCESS, REALTIME, RW, WR},
 };
 
-/// The kinds of cycles, in the order of the searches, which is Elle's. It has none of predicates.
+/// The kinds of cycles, in the order in which Elle searches for them. Kinds that involve predicates are
+/// omitted.
 const KINDS: [(Anomaly, Kind); 15] = [
     (GSingleItem, Kind { family: Family::Single, time: 0 }),
     (G0, Kind { family: Family::G0, time: 0 }),
@@ -47,7 +48,8 @@ const KINDS: [(Anomaly, Kind); 15] = [
     (G2ItemRealtime, Kind { family: Family::G2, time: REALTIME }),
 ];
 
-/// The limits of the searches, in edges that are visited: for each component, by its size but at least so many, and for all.
+/// The limits of the searches, in visited edges: a minimum for each component, a number for each edge of the
+/// component, and a minimum for all components together.
 const MIN_STEPS: u64 = 2_000_000;
 const STEPS_PER_EDGE: u64 = 20;
 const MIN_TOTAL_STEPS: u64 = 100_000_000;

@@ -1,4 +1,4 @@
-//! Leaves out the transactions of a cycle that time bridges.
+//! Shortens a cycle by skipping the transactions that an edge of time can bypass.
 //!
 //! The graph has no edge of time that follows from others. So a cycle from it passes through whatever ran in between.
 

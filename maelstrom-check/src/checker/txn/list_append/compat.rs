@@ -1,4 +1,4 @@
-//! What only Elle does with lists.
+//! The behaviour on list-append histories that is specific to Elle.
 
 use super::orders::Orders;
 use crate::checker::txn::{NONE, Transactions, noncyclic::Writers};

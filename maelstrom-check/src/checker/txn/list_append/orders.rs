@@ -112,7 +112,7 @@ pub(super) fn incompatible(transactions: &Transactions<'_>, orders: &Orders, cas
         let mut lists: Vec<_> = lists.iter().collect();
         lists.compact_sort_by(|(one, _), (other, _)| compare(transactions, [one, other]));
         let Some(pair) = lists.windows(2).find(|pair| !pair[1].0.starts_with(pair[0].0)) else {
-            // A list with a duplicate is no prefix of an order, but can be one of a longer list.
+            // A list with a duplicate is not a prefix of an order, but can be one of a longer list.
             continue;
         };
         let values: Vec<_> = pair.iter().map(|(list, _)| transactions.values(list)).collect();

@@ -1,4 +1,4 @@
-//! What only Elle does with registers.
+//! The behaviour on read-write register histories that is specific to Elle.
 
 use crate::{Value, checker::txn::Transactions};
 

@@ -27,7 +27,7 @@ pub(super) fn analyse(
     if let (Err(error), false) = (external.unique_writes(transactions), is_mismatched) {
         return Err(error.into());
     }
-    // Without `compat` they are no anomaly if another transaction wrote the same.
+    // Without `compat`, a dirty read is not an anomaly if another transaction wrote the same value.
     let is_allowed = |element| !transactions.compat && !external.writers.of(element).is_empty();
     common_anomalies(transactions, &Writers::new(transactions), is_allowed, cases);
     let (edges, has_overwritten) = dependencies::edges(transactions, &external, cases)?;

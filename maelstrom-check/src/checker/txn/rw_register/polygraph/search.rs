@@ -20,7 +20,7 @@ use crate::{
     history::Kind,
 };
 
-/// The limit of edges that are visited, by the number of transactions but at least so many.
+/// The minimum limit on visited edges. Above it, the limit grows with the number of transactions.
 const MIN_STEPS: u64 = 50_000_000;
 const STEPS_PER_TRANSACTION: u64 = 500;
 

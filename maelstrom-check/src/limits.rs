@@ -101,12 +101,12 @@ pub(crate) fn fits_into_memory(bytes: usize) -> bool {
 
 /// Fails unless a checker can allocate `bytes` more bytes at the moment.
 #[cfg(feature = "edn")]
-pub(crate) fn check_room(bytes: usize) -> Result<(), String> {
+pub(crate) fn check_free_memory(bytes: usize) -> Result<(), String> {
     if bytes <= MIN_MEMORY {
         return Ok(());
     }
 
-    let left = room();
+    let left = free_memory();
     if bytes <= left {
         return Ok(());
     }
@@ -124,7 +124,7 @@ pub(crate) fn of_search() -> usize {
 
 /// Returns how many searches fit at a time, each with a thread and its part of the heap.
 pub(crate) fn parallel_searches() -> usize {
-    (room() / (of_search() + 256 * MB)).max(1)
+    (free_memory() / (of_search() + 256 * MB)).max(1)
 }
 
 pub(crate) fn entry_too_long() -> String {
@@ -140,7 +140,7 @@ static MEMORY: LazyLock<usize> = LazyLock::new(|| {
 });
 
 /// Returns the bytes that the process has not taken yet.
-fn room() -> usize {
+fn free_memory() -> usize {
     let left = |limit: Option<u64>, label| {
         Some(limit?.saturating_sub(number_after("/proc/self/status", label)? * 1024))
     };

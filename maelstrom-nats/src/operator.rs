@@ -9,7 +9,7 @@ use maelstrom_host::__private::{Answer, OperatorTransport};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
-    pieces::{self, Joiner},
+    pieces::{self, Reassembler},
     subjects::{Subjects, new_reserved_inbox},
 };
 
@@ -52,7 +52,7 @@ impl OperatorTransport for Transport {
         let request = Outgoing::new(self.subjects.operation(operation, node), payload);
         pieces::publish(&self.connection, request.reply_to(inbox)).await?;
 
-        let mut joiner = Joiner::default();
+        let mut joiner = Reassembler::default();
         let read = move |piece: Message| match piece.status {
             Some(StatusCode::NO_RESPONDERS) => Answer::NoHost,
             _ => joiner.add(&piece).map_or(Answer::Progress, Answer::Reply),

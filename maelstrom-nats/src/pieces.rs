@@ -26,7 +26,7 @@ const MAX_INCOMPLETE: usize = 8;
 
 /// Puts messages together again.
 #[derive(Default)]
-pub(crate) struct Joiner {
+pub(crate) struct Reassembler {
     incomplete: VecDeque<Incomplete>,
 }
 
@@ -69,7 +69,7 @@ pub(crate) async fn publish_within(
     Ok(())
 }
 
-impl Joiner {
+impl Reassembler {
     /// Returns the payload of a message that is whole, or that this piece completes.
     pub(crate) fn add(&mut self, message: &Message) -> Option<Bytes> {
         match message.headers.as_ref().and_then(|headers| headers.get(HEADER)) {
@@ -115,7 +115,7 @@ mod tests {
         // Each bit of `order` says which sender is next, and each of `lost` drops a piece.
         for order in (0..64_u32).filter(|order| order.count_ones() == 3) {
             for lost in 0..64_u32 {
-                let mut joiner = Joiner::default();
+                let mut joiner = Reassembler::default();
                 let (mut sent, mut is_whole, mut arrived) = ([0; 2], [true; 2], Vec::new());
 
                 for step in 0..6 {
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn incomplete_messages_are_bounded() {
-        let mut joiner = Joiner::default();
+        let mut joiner = Reassembler::default();
 
         for message in 0..100 {
             joiner.add_piece(&format!("{message} 0 2"), b"x");

@@ -17,7 +17,7 @@ use tokio::task::{
 type LocalFuture = Pin<Box<dyn Future<Output = ()>>>;
 
 /// The waker that a handler sees.
-struct Alarm(Mutex<State>);
+struct HandlerWaker(Mutex<State>);
 
 enum State {
     Woken,
@@ -28,30 +28,30 @@ enum State {
 
 /// Gives each poll of a handler tokio's cooperative budget, and lets tasks run whenever it yields.
 pub(crate) fn like_a_task(mut handler: LocalFuture) -> LocalFuture {
-    let alarm = Arc::new(Alarm(Mutex::new(State::Woken)));
-    let waker = Waker::from(Arc::clone(&alarm));
+    let handler_waker = Arc::new(HandlerWaker(Mutex::new(State::Woken)));
+    let waker = Waker::from(Arc::clone(&handler_waker));
 
     Box::pin(poll_fn(move |executor| {
         let mut own = Context::from_waker(&waker);
 
         // The engine polls a new handler twice in a row, which would undo its first yield.
-        if alarm.take() {
+        if handler_waker.take() {
             if poll_with_budget(&mut handler, &mut own).is_ready() {
                 return Poll::Ready(());
             }
 
             // One that has woken itself goes to the back of tokio's queue.
-            if alarm.take() {
+            if handler_waker.take() {
                 let _ = pin!(yield_now()).poll(&mut own);
             }
         }
 
-        alarm.forward_to(executor.waker());
+        handler_waker.forward_to(executor.waker());
         Poll::Pending
     }))
 }
 
-impl Alarm {
+impl HandlerWaker {
     /// Returns whether the handler was woken since the last call.
     fn take(&self) -> bool {
         matches!(mem::replace(&mut *self.state(), State::Running), State::Woken)
@@ -69,7 +69,7 @@ impl Alarm {
     }
 }
 
-impl Wake for Alarm {
+impl Wake for HandlerWaker {
     fn wake(self: Arc<Self>) {
         let earlier = mem::replace(&mut *self.state(), State::Woken);
 

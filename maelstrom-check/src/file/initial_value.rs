@@ -28,36 +28,36 @@ pub(super) fn check_registers(
         return best;
     }
 
-    let mut sightings = early_sightings(history);
-    if sightings.iter().any(|it| it.origin == Origin::Start && it.value.is_null()) {
+    let mut observations = early_observations(history);
+    if observations.iter().any(|it| it.origin == Origin::Start && it.value.is_null()) {
         return best;
     }
 
     let failures: BTreeSet<&Value> = invalid_keys(&best).iter().collect();
-    let keys = || sightings.iter().map(|it| it.key);
+    let keys = || observations.iter().map(|it| it.key);
     let mut by_key: BTreeMap<_, _> =
         keys().filter(|key| !failures.contains(key)).map(|key| (key, &Value::Null)).collect();
 
-    sightings.retain(|it| failures.contains(it.key) && !it.value.is_null());
-    sightings.sort_by_key(|it| it.origin);
-    for sighting in sightings.iter().filter(|it| it.origin == Origin::Start) {
-        by_key.entry(sighting.key).or_insert(sighting.value);
+    observations.retain(|it| failures.contains(it.key) && !it.value.is_null());
+    observations.sort_by_key(|it| it.origin);
+    for observation in observations.iter().filter(|it| it.origin == Origin::Start) {
+        by_key.entry(observation.key).or_insert(observation.value);
     }
 
-    let of_failed_write = sightings.iter().find(|it| it.origin == Origin::FailedWrite);
+    let of_failed_write = observations.iter().find(|it| it.origin == Origin::FailedWrite);
     best = best
         .assume(of_failed_write.map(|it| format!("a register starts as null, but {}", it.describe(history))));
 
     let mut tried = BTreeSet::new();
-    let trials = sightings.iter().filter(|it| it.origin != Origin::FailedWrite && tried.insert(it.value));
+    let trials = observations.iter().filter(|it| it.origin != Origin::FailedWrite && tried.insert(it.value));
 
-    for sighting in trials.take(MAX_TRIALS) {
-        let result = check(&by_key, sighting.value);
-        let seen = sighting.describe(history);
+    for observation in trials.take(MAX_TRIALS) {
+        let result = check(&by_key, observation.value);
+        let seen = observation.describe(history);
 
         if result.verdict() != Verdict::Invalid {
             let text = format!("the history is wrong if a register starts as null, but {seen}");
-            return unknown(&result, text, sighting.success);
+            return unknown(&result, text, observation.success);
         }
         if progress(&result) > progress(&best) {
             best = result.assume([format!("a register starts with what is first seen in it: {seen}")]);
@@ -65,8 +65,8 @@ pub(super) fn check_registers(
     }
 
     // An early `cas` with an unknown outcome may have replaced the initial value before anybody read it.
-    let is_sighted = |key| sightings.iter().any(|it| it.key == key);
-    let trials = early_open_swaps(history).filter(|(_, key, from)| is_sighted(*key) && tried.insert(*from));
+    let is_observed = |key| observations.iter().any(|it| it.key == key);
+    let trials = early_open_swaps(history).filter(|(_, key, from)| is_observed(*key) && tried.insert(*from));
 
     for (cas, _, from) in trials.take(MAX_TRIALS) {
         let result = check(&by_key, from);
@@ -162,7 +162,7 @@ fn without_first_elements(history: &History, elements: &[Value]) -> Option<Histo
 }
 
 /// A value that an operation found in a register which had not surely been written when it began.
-struct Sighting<'h> {
+struct Observation<'h> {
     success: &'h Operation,
     key: &'h Value,
     value: &'h Value,
@@ -179,7 +179,7 @@ enum Origin {
     FailedWrite,
 }
 
-impl Sighting<'_> {
+impl Observation<'_> {
     fn describe(&self, history: &History) -> String {
         format!(
             "an operation that began before the first write ended saw {}{}; give the first value with `--initial-value`",
@@ -207,8 +207,8 @@ fn early_open_swaps(history: &History) -> impl Iterator<Item = (&Operation, &Val
     })
 }
 
-fn early_sightings(history: &History) -> Vec<Sighting<'_>> {
-    let mut sightings = Vec::new();
+fn early_observations(history: &History) -> Vec<Observation<'_>> {
+    let mut observations = Vec::new();
     let mut origins: BTreeMap<(&Value, &Value), Origin> = BTreeMap::new();
     // For each key, the position from which on it has surely been written.
     let mut written: BTreeMap<&Value, usize> = BTreeMap::new();
@@ -236,11 +236,11 @@ fn early_sightings(history: &History) -> Vec<Sighting<'_>> {
         let is_early = written.get(key).is_none_or(|since| other < Some(*since));
         if let Some(value) = seen.filter(|_| is_early) {
             let origin = origins.get(&(key, value)).copied().unwrap_or(Origin::Start);
-            sightings.push(Sighting { success: entry, key, value, origin });
+            observations.push(Observation { success: entry, key, value, origin });
         }
         if new.is_some() {
             written.entry(key).or_insert(position);
         }
     }
-    sightings
+    observations
 }

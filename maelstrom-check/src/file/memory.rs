@@ -17,7 +17,7 @@ struct Cost {
 
 impl HistoryFile {
     /// Fails unless there is enough memory to check a history of this shape.
-    pub(super) fn check_room(&self, shape: Shape) -> Result<(), CheckError> {
+    pub(super) fn check_free_memory(&self, shape: Shape) -> Result<(), CheckError> {
         let Cost { per_entry, copies_of_values, per_key } = Cost::of(shape);
         let whole = self.history.len() * limits::ENTRY + self.bytes_of_values;
 
@@ -31,7 +31,7 @@ impl HistoryFile {
         ];
 
         let bytes = parts.map(|(count, each)| count.saturating_mul(each));
-        Ok(limits::check_room(bytes.into_iter().fold(0, usize::saturating_add))?)
+        Ok(limits::check_free_memory(bytes.into_iter().fold(0, usize::saturating_add))?)
     }
 }
 

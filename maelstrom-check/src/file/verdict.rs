@@ -147,7 +147,7 @@ impl HistoryFile {
             );
         }
 
-        self.check_room(reading.shape)?;
+        self.check_free_memory(reading.shape)?;
         if object == Object::Register && !has_keys {
             SingleObject::Register.add_key(&mut self.history);
         }

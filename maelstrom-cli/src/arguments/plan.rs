@@ -30,7 +30,7 @@ use super::{
     faults::{self, Faults},
     load, nodes,
     options::CheckOptions,
-    schedule::{self, Latitude},
+    schedule::{self, Constraints},
     warnings,
 };
 
@@ -214,7 +214,7 @@ impl Plan {
                 time_limit: Duration::from_secs(time_limit),
                 is_simulated: simulate,
             };
-            let latitude = Latitude {
+            let constraints = Constraints {
                 has_any_nodes: !options.names_nodes()
                     && !options.roles.is_given()
                     && options.only_nodes.is_none(),
@@ -222,7 +222,7 @@ impl Plan {
                 max_workers: MAX_CLIENTS,
                 is_compat: options.checks.maelstrom_compat,
             };
-            schedule = errors.check("--schedule", schedule::read(file, replay, &layout, latitude));
+            schedule = errors.check("--schedule", schedule::read(file, replay, &layout, constraints));
         }
 
         let seed = match (&options.seed, &schedule) {

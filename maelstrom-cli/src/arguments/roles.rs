@@ -130,7 +130,7 @@ impl Roles {
         match self.all.iter().find(|role| role.name == name) {
             Some(role) if role.is_of_bin => return Err(format!("`{name}` is the role of nodes of --bin")),
             Some(_) => return Err(format!("`{name}` is given twice; --upgrade-to adds a version")),
-            None => self.check_room(count)?,
+            None => self.check_capacity(count)?,
         }
 
         self.nodes.extend((0..count).map(|number| format!("{name}{number}")));
@@ -149,7 +149,7 @@ impl Roles {
         let [role] = self.meant_by(spares.role)?[..] else {
             return Err("the nodes of --bin have several roles: write `ROLE=N`".to_owned());
         };
-        self.check_room(spares.value)?;
+        self.check_capacity(spares.value)?;
 
         let role = &mut self.all[role];
         if !role.spare_nodes.is_empty() {
@@ -193,7 +193,7 @@ impl Roles {
         Ok(vec![position.ok_or_else(unknown)?])
     }
 
-    fn check_room(&self, count: usize) -> Result<(), String> {
+    fn check_capacity(&self, count: usize) -> Result<(), String> {
         if self.nodes.len() + count > MAX_NODES {
             return Err(format!("there are more nodes than the limit of {MAX_NODES}"));
         }

@@ -51,7 +51,7 @@ impl Assessment {
     }
 
     /// Changes an invalid verdict to unknown, because the run fell behind, which can explain the miss.
-    pub(super) fn excuse_lag(&mut self) {
+    pub(super) fn discount_lag(&mut self) {
         if self.verdict == Some(Verdict::Invalid) {
             self.verdict = Some(Verdict::Unknown);
             self.remark.push_str("; but the run fell behind, which can explain that");

@@ -9,8 +9,8 @@ use super::{
     evaluation::{Assessment, Criterion},
     figures::{Figures, Record, checksum_of_program},
     first_reason,
-    further_runs::{is_correct_with_patience, plan_of},
-    judgement::{Judgement, SecondChance, fell_behind, with_patience},
+    further_runs::{is_correct_with_extended_timeouts, plan_of},
+    judgement::{Judgement, SecondChance, fell_behind, with_extended_timeouts},
     print_summary, timeouts,
 };
 use crate::{
@@ -47,9 +47,9 @@ pub(super) fn decide(
     }
 
     // Figures are better measured without a long recovery, in which nodes go on sending.
-    let is_patient = is_undecided(&first.correctness);
-    let test = if is_patient { with_patience(plan.test.clone()) } else { plan.test.clone() };
-    let how = if is_patient { ", with more time for the nodes" } else { "" };
+    let needs_more_time = is_undecided(&first.correctness);
+    let test = if needs_more_time { with_extended_timeouts(plan.test.clone()) } else { plan.test.clone() };
+    let how = if needs_more_time { ", with more time for the nodes" } else { "" };
     println!("This run has not decided the test, so it is repeated{how}.\n");
 
     let mut repetition = plan_of(test, plan, 0);
@@ -75,7 +75,7 @@ impl FirstRun {
         let assess = |criterion: &Criterion| {
             let mut assessment = criterion.assess(&plan.test, &figures, &outcome);
             if fell_behind(run) {
-                assessment.excuse_lag();
+                assessment.discount_lag();
             }
             assessment
         };
@@ -107,10 +107,10 @@ impl FirstRun {
         if !matches!(second.outcome.status, Status::Judged(_)) {
             return second;
         }
-        let is_patient = is_undecided(&self.correctness);
+        let needs_more_time = is_undecided(&self.correctness);
 
         for (criterion, first) in second.criteria.iter_mut().zip(&self.criteria) {
-            let is_inflated = is_patient && criterion.verdict != Some(Verdict::Valid);
+            let is_inflated = needs_more_time && criterion.verdict != Some(Verdict::Valid);
             if !is_undecided(first) || is_inflated {
                 criterion.clone_from(first);
             }
@@ -118,7 +118,7 @@ impl FirstRun {
 
         match SecondChance::of(self.judgement, &[(second.judgement, &second.outcome.run)]) {
             SecondChance::Failed(_) => second.correctness.verdict = Some(Verdict::Invalid),
-            _ if !is_patient && second.judgement == Judgement::Unknown => {
+            _ if !needs_more_time && second.judgement == Judgement::Unknown => {
                 return Self { criteria: second.criteria, ..self };
             }
             _ => {}
@@ -178,10 +178,10 @@ fn assess_correctness(label: &str, plan: &Plan, outcome: &Outcome, judgement: Ju
         return assessment;
     }
 
-    if judgement.is_excused(&outcome.run) {
-        assessment.excuse_lag();
+    if judgement.is_explained_by_load(&outcome.run) {
+        assessment.discount_lag();
     }
-    if judgement == Judgement::MaybeLate && is_correct_with_patience(plan) {
+    if judgement == Judgement::MaybeLate && is_correct_with_extended_timeouts(plan) {
         assessment.remark.push_str("; it was only late, since the run is correct with more time to recover");
     }
     assessment

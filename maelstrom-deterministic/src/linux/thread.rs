@@ -33,7 +33,7 @@ pub(super) struct BorrowedThreads {
 }
 
 struct BorrowedThread {
-    baton: Arc<Baton>,
+    handoff: Arc<Handoff>,
     handle: JoinHandle<()>,
     /// Counts this thread's work towards its owner's budgets.
     helper: Helper,
@@ -42,7 +42,7 @@ struct BorrowedThread {
 
 /// What a thread and its owner pass to each other. A channel would wake them by `unpark`, which the work could notice.
 #[derive(Default)]
-struct Baton {
+struct Handoff {
     turn: Mutex<Option<Turn>>,
     passed: Condvar,
 }
@@ -56,7 +56,7 @@ enum Turn {
 }
 
 /// Holds a thread between the destructors of its locals and its exit, which frees their memory.
-struct ExitGate(Arc<Baton>);
+struct ExitGate(Arc<Handoff>);
 
 /// A closure of the owner, without its lifetime.
 struct Work(&'static mut dyn FnMut());
@@ -118,7 +118,7 @@ impl Drop for BorrowedThreads {
         }
 
         for thread in self.threads.drain(..).rev() {
-            thread.baton.pass(Turn::Exit);
+            thread.handoff.pass(Turn::Exit);
             // Panics of the work were passed on already.
             let _ = thread.handle.join();
         }
@@ -128,21 +128,21 @@ impl Drop for BorrowedThreads {
 impl BorrowedThread {
     /// Starts a thread, which inherits the capture of a test's output.
     fn spawn() -> Self {
-        let baton = Arc::<Baton>::default();
-        let shared = Arc::clone(&baton);
+        let handoff = Arc::<Handoff>::default();
+        let shared = Arc::clone(&handoff);
 
         // Messages of panics show the name, which is that of the test.
         let name = thread::current().name().unwrap_or("node").to_owned();
         let handle = thread::Builder::new().name(name).stack_size(STACK_BYTES).spawn(move || serve(shared));
         let handle = handle.unwrap_or_else(|error| panic!("the thread of a node can't be started: {error}"));
 
-        Self { baton, handle, helper: Helper::default(), _counted: CountedThread::new() }
+        Self { handoff, handle, helper: Helper::default(), _counted: CountedThread::new() }
     }
 
     /// Passes a turn to the thread, and waits for its answer.
     fn ask(&self, turn: Turn) -> thread::Result<()> {
-        self.baton.pass(turn);
-        let Turn::Done(result, cpu_time) = self.baton.take(|turn| matches!(turn, Turn::Done(..))) else {
+        self.handoff.pass(turn);
+        let Turn::Done(result, cpu_time) = self.handoff.take(|turn| matches!(turn, Turn::Done(..))) else {
             unreachable!("only an answer is taken")
         };
 
@@ -160,7 +160,7 @@ impl Drop for ExitGate {
     }
 }
 
-impl Baton {
+impl Handoff {
     fn pass(&self, turn: Turn) {
         *self.turn.lock().unwrap_or_else(PoisonError::into_inner) = Some(turn);
         self.passed.notify_one();
@@ -178,16 +178,16 @@ impl Baton {
     }
 }
 
-fn serve(baton: Arc<Baton>) {
+fn serve(handoff: Arc<Handoff>) {
     LAST_LOCAL.with(|gate| {
-        gate.get_or_init(|| ExitGate(Arc::clone(&baton)));
+        gate.get_or_init(|| ExitGate(Arc::clone(&handoff)));
     });
 
     let mut turns = 0_u64;
-    while let Turn::Work(Work(work)) = baton.take(|turn| !matches!(turn, Turn::Done(..))) {
+    while let Turn::Work(Work(work)) = handoff.take(|turn| !matches!(turn, Turn::Done(..))) {
         let result = panic::catch_unwind(AssertUnwindSafe(work));
 
         turns += 1;
-        baton.pass(Turn::Done(result, turns.is_multiple_of(TURNS_PER_READING).then(thread_cpu_time)));
+        handoff.pass(Turn::Done(result, turns.is_multiple_of(TURNS_PER_READING).then(thread_cpu_time)));
     }
 }

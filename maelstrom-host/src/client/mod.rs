@@ -32,7 +32,7 @@ const MAX_CALLS: usize = 4_096;
 pub struct Client<P: ?Sized> {
     jobs: mpsc::UnboundedSender<Job>,
     /// A semaphore for each type of function, so that long polls can't lock out the write that they wait for.
-    room: Arc<Mutex<BTreeMap<TypeId, Arc<Semaphore>>>>,
+    semaphores: Arc<Mutex<BTreeMap<TypeId, Arc<Semaphore>>>>,
     protocol: PhantomData<fn(&P)>,
 }
 
@@ -42,7 +42,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         connect: impl FnOnce() -> F + Send + 'static,
     ) -> Result<Self> {
         let jobs = Caller::start(Mode::Typed, connect).await?;
-        Ok(Self { jobs, room: Arc::default(), protocol: PhantomData })
+        Ok(Self { jobs, semaphores: Arc::default(), protocol: PhantomData })
     }
 
     pub async fn call<T, E, F>(&self, function: F) -> Result<T, E>
@@ -51,7 +51,7 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let permit = self.room_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
+        let permit = self.semaphore_for(TypeId::of::<F>()).acquire_owned().await.expect("it is never closed");
         let (outcome, result) = oneshot::channel();
 
         let job: Job = Box::new(|scope, finished| {
@@ -68,14 +68,14 @@ impl<P: Protocol + ?Sized + 'static> Client<P> {
         result.await.unwrap_or_else(|_| Err(Error::crash("the function of the call has panicked").into()))
     }
 
-    fn room_for(&self, function: TypeId) -> Arc<Semaphore> {
-        let mut room = self.room.lock().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(room.entry(function).or_insert_with(|| Arc::new(Semaphore::new(MAX_CALLS))))
+    fn semaphore_for(&self, function: TypeId) -> Arc<Semaphore> {
+        let mut semaphores = self.semaphores.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(semaphores.entry(function).or_insert_with(|| Arc::new(Semaphore::new(MAX_CALLS))))
     }
 }
 
 impl<P: ?Sized> Clone for Client<P> {
     fn clone(&self) -> Self {
-        Self { jobs: self.jobs.clone(), room: Arc::clone(&self.room), protocol: PhantomData }
+        Self { jobs: self.jobs.clone(), semaphores: Arc::clone(&self.semaphores), protocol: PhantomData }
     }
 }

@@ -89,10 +89,10 @@ impl RawClient {
 
     /// Dropping the future ends the call. `reservation` is kept until the client's thread has dropped the
     /// request too.
-    pub(crate) async fn call(&self, request: RawRequest, room: impl Send + 'static) -> Answer {
+    pub(crate) async fn call(&self, request: RawRequest, reservation: impl Send + 'static) -> Answer {
         let is_outage_long = Arc::clone(&self.is_outage_long);
         let begin = |scope: &Scope<'_>| {
-            Ok(request.begin(scope, is_outage_long)?.inspect(|_| drop(room)).boxed_local())
+            Ok(request.begin(scope, is_outage_long)?.inspect(|_| drop(reservation)).boxed_local())
         };
 
         self.run(begin).await.unwrap_or_else(Answer::from)

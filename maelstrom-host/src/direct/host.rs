@@ -61,7 +61,7 @@ pub(crate) struct Transport {
     /// The node's lines to itself, and the notices of lines without a receiver.
     to_self: mpsc::UnboundedSender<(FromMember, Reservation)>,
     from_self: mpsc::UnboundedReceiver<(FromMember, Reservation)>,
-    room_for_self: Budget,
+    budget_for_self: Budget,
     /// What the log has said of each link that is down.
     logged: BTreeMap<NodeId, Vec<String>>,
     backpressure: Backpressure,
@@ -90,7 +90,7 @@ impl Transport {
             reports,
             to_self,
             from_self,
-            room_for_self: Budget::new(MAX_LINE_BYTES),
+            budget_for_self: Budget::new(MAX_LINE_BYTES),
             logged: BTreeMap::new(),
             backpressure: Backpressure::default(),
             unmeasured_bytes: Cell::new(0),
@@ -140,7 +140,7 @@ impl Transport {
 
     fn send_to_self(&self, mail: FromMember, bytes: usize) -> Result<()> {
         let full = || Error::temporarily_unavailable("too many messages wait for this node");
-        let reservation = self.room_for_self.try_reserve(bytes).ok_or_else(full)?;
+        let reservation = self.budget_for_self.try_reserve(bytes).ok_or_else(full)?;
 
         self.to_self.send((mail, reservation)).ok();
         Ok(())

@@ -272,8 +272,8 @@ impl Node {
         self.life.as_mut()?.process.waiting_line()
     }
 
-    pub(super) fn check_room_for_client(&self) -> Result<()> {
-        self.life.as_ref().map_or(Ok(()), |life| life.process.check_room_for_client())
+    pub(super) fn check_capacity_for_client(&self) -> Result<()> {
+        self.life.as_ref().map_or(Ok(()), |life| life.process.check_capacity_for_client())
     }
 
     /// After an error, the node never gets the line.

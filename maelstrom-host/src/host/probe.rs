@@ -8,8 +8,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const FIRST_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a failover or a busy handler may delay the reply to a probe. A slow member gets a multiple of
 /// this, up to `MAX_REPLY_TIMEOUT`.
-const PATIENCE: Duration = Duration::from_secs(5);
-const MAX_PATIENCE: Duration = Duration::from_secs(30);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time is counted in ticks, so that a stall of the host does not count against its node.
 #[derive(Default)]
@@ -61,7 +61,7 @@ impl Probe {
 
     /// Returns why clients are not served, and the next step.
     pub(super) fn failure(&self, slowdown: u32) -> Option<String> {
-        let is_overdue = self.since_success > INTERVAL + (PATIENCE * slowdown).min(MAX_PATIENCE);
+        let is_overdue = self.since_success > INTERVAL + (REPLY_TIMEOUT * slowdown).min(MAX_REPLY_TIMEOUT);
 
         is_overdue.then(|| match &self.last_error {
             Some(error) => format!("requests fail ({error}): see the node's log"),

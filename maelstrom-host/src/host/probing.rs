@@ -79,7 +79,7 @@ impl<T: HostTransport> Supervisor<T> {
     }
 
     fn probe_node(&mut self) -> Result<()> {
-        self.node.check_room_for_client()?;
+        self.node.check_capacity_for_client()?;
 
         // A program on another runtime may crash on a type that it does not know.
         if !self.node.takes_probes {

@@ -270,8 +270,8 @@ impl<'r> View<'r> {
     }
 
     fn obstacle(&self, has_seen_members_serve: bool) -> Option<Obstacle> {
-        let fellows = self.cluster.iter().flat_map(|cluster| &cluster.hosts);
-        let lost_directories = fellows.filter(|host| host.has_lost_directory).count();
+        let cluster_hosts = self.cluster.iter().flat_map(|cluster| &cluster.hosts);
+        let lost_directories = cluster_hosts.filter(|host| host.has_lost_directory).count();
 
         // A majority that has lost its directories could commit a write without this member.
         if self.own.has_lost_directory || self.is_majority(lost_directories) {

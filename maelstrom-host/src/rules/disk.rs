@@ -19,9 +19,9 @@ use super::{
 
 /// The minimum space, below which a disk counts as running out. It is the same for a member, whose stored
 /// size may have doubled already.
-const LEAST: Room = Room { halves_of_stored: 9, further_bytes: 10_000_000 };
+const LEAST: RequiredSpace = RequiredSpace { halves_of_stored: 9, further_bytes: 10_000_000 };
 /// A member counts as a node with twice the stored size.
-const ADVISED: Room = Room { halves_of_stored: 10, further_bytes: 20_000_000 };
+const ADVISED: RequiredSpace = RequiredSpace { halves_of_stored: 10, further_bytes: 20_000_000 };
 /// A file's usual size, and its size together with the copy of a compaction, as multiples of the stored size.
 const FILE_TIMES_STORED: u64 = 2;
 const COMPACTION_TIMES_STORED: u64 = 4;
@@ -48,7 +48,7 @@ pub(crate) struct StorageState {
 /// The disk space that is available to a node's storage, and how much the node stores.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DiskUse {
-    room_bytes: u64,
+    available_bytes: u64,
     stored_bytes: u64,
     is_member: bool,
 }
@@ -58,7 +58,7 @@ pub(crate) struct Size(pub(crate) u64);
 
 /// The disk space that a node needs.
 #[derive(Clone, Copy, Debug)]
-struct Room {
+struct RequiredSpace {
     halves_of_stored: u64,
     further_bytes: u64,
 }
@@ -73,7 +73,7 @@ impl DiskUse {
     /// Returns `None` for a node that has stored nothing, and while its host can't measure the disk.
     pub(crate) fn of(report: &Report) -> Option<Self> {
         let space = report.space?;
-        let room_bytes = space.free_bytes.saturating_add(space.file_bytes);
+        let available_bytes = space.free_bytes.saturating_add(space.file_bytes);
 
         // A node does not tell while it is down, or if a wrapper keeps the host's activity file from it.
         let stored_bytes = match &report.storage {
@@ -83,7 +83,11 @@ impl DiskUse {
             None => space.file_bytes / COMPACTION_TIMES_STORED,
         };
 
-        (space.file_bytes > 0).then_some(Self { room_bytes, stored_bytes, is_member: report.is_replicated() })
+        (space.file_bytes > 0).then_some(Self {
+            available_bytes,
+            stored_bytes,
+            is_member: report.is_replicated(),
+        })
     }
 
     /// Returns the space beyond the minimum that the node needs, which is negative if the disk is running
@@ -91,7 +95,7 @@ impl DiskUse {
     pub(crate) fn spare_bytes(self) -> i64 {
         let signed = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
 
-        signed(self.room_bytes) - signed(LEAST.bytes(self.stored_bytes))
+        signed(self.available_bytes) - signed(LEAST.bytes(self.stored_bytes))
     }
 
     pub(crate) fn is_running_out(self) -> bool {
@@ -99,7 +103,7 @@ impl DiskUse {
     }
 }
 
-impl Room {
+impl RequiredSpace {
     fn doubled(self) -> Self {
         Self { halves_of_stored: 2 * self.halves_of_stored, ..self }
     }
@@ -127,7 +131,7 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
 impl fmt::Display for DiskUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let advice = if self.is_member { ADVISED.doubled() } else { ADVISED };
-        let (room, advised) = (Size(self.room_bytes), Size(advice.bytes(self.stored_bytes)));
+        let (room, advised) = (Size(self.available_bytes), Size(advice.bytes(self.stored_bytes)));
 
         write!(
             f,

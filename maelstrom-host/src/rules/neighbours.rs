@@ -15,9 +15,9 @@ const FRESHNESS: Duration = Duration::from_millis(1_500);
 
 /// Times count from the host's first status poll.
 #[derive(Default)]
-pub(crate) struct Neighbours(Vec<Heard>);
+pub(crate) struct Neighbours(Vec<ReceivedReport>);
 
-struct Heard {
+struct ReceivedReport {
     report: Report,
     time: Duration,
     later_status_polls: u32,
@@ -32,7 +32,7 @@ impl Neighbours {
         };
 
         self.0.retain(|heard| !is_replaced(&heard.report));
-        self.0.push(Heard { report, time: now, later_status_polls: 0 });
+        self.0.push(ReceivedReport { report, time: now, later_status_polls: 0 });
     }
 
     pub(crate) fn count_status_poll(&mut self) {

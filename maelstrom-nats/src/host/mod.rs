@@ -17,7 +17,7 @@ use self::mailboxes::{Mailbox, Mailboxes};
 use crate::{
     connection::{Connection, Outgoing},
     options::Options,
-    pieces::{Joiner, SMALL_PIECE_BYTES},
+    pieces::{Reassembler, SMALL_PIECE_BYTES},
     subjects::Subjects,
 };
 
@@ -28,7 +28,7 @@ pub(crate) struct Transport {
     /// Names this run of the host.
     host: String,
     mailboxes: Mailboxes,
-    joiner: Joiner,
+    joiner: Reassembler,
     failures: Arc<Mutex<RateLimitedLog>>,
 }
 
@@ -40,7 +40,7 @@ impl Transport {
             node: node.clone(),
             host: host.to_owned(),
             mailboxes: Mailboxes::open(&options, node, host).await?,
-            joiner: Joiner::default(),
+            joiner: Reassembler::default(),
             failures: Arc::default(),
             options,
         })

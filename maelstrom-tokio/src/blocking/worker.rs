@@ -131,19 +131,19 @@ impl Worker {
     }
 
     /// Returns the step to the node if this thread has it, and waits for the next.
-    fn report(&self, progress: Progress, patience: Duration) {
+    fn report(&self, progress: Progress, idle_timeout: Duration) {
         if let Some(step) = SuspendedStep::take() {
             self.pool.reports.put(Report { step, orders: Arc::clone(&self.orders), progress });
-            self.await_order(&self.orders, patience);
+            self.await_order(&self.orders, idle_timeout);
         }
     }
 
     /// Returns without a step if the node has ended, or has had no turn for the time `idle_timeout`.
-    fn await_order(&self, orders: &Mailbox<Order>, patience: Duration) {
+    fn await_order(&self, orders: &Mailbox<Order>, idle_timeout: Duration) {
         let turns = || self.pool.turns.load(Ordering::Relaxed);
         let mut standstill = Duration::ZERO;
 
-        while standstill < patience {
+        while standstill < idle_timeout {
             let earlier_turns = turns();
             match orders.take() {
                 Ok(order) => return self.follow(order),

@@ -189,10 +189,10 @@ impl<'h> Checker<'h> {
         }
 
         let Bank { reads, named, seen, .. } = &self.bank;
-        let (account, sightings) =
+        let (account, occurrences) =
             seen.iter().find(|(account, it)| it.count < reads.len() && !named.contains(*account))?;
 
-        Some((&reads[sightings.first], account))
+        Some((&reads[occurrences.first], account))
     }
 
     fn unobserved(&self) -> Option<Warning> {

@@ -17,13 +17,13 @@ pub(super) struct Bank<'h> {
     /// The accounts that transfers name, whatever their outcome.
     pub(super) named: BTreeSet<String>,
     /// The accounts that reads have.
-    pub(super) seen: BTreeMap<String, Sightings>,
+    pub(super) seen: BTreeMap<String, Occurrences>,
     /// Whether two reads differ.
     pub(super) has_changed: bool,
 }
 
 /// The reads that have an account.
-pub(super) struct Sightings {
+pub(super) struct Occurrences {
     /// A place in [`Bank::reads`].
     pub(super) first: usize,
     pub(super) count: usize,
@@ -87,11 +87,11 @@ impl<'h> Bank<'h> {
             previous = Some(balances);
         }
 
-        if let Some((account, sightings)) = bank.seen.first_key_value()
+        if let Some((account, occurrences)) = bank.seen.first_key_value()
             && known.is_some_and(|all| all.iter().all(|account| !bank.seen.contains_key(*account)))
         {
             let text = format!("reads have accounts such as {}, but none of `--accounts`", shown(account));
-            return Err(CheckError::malformed(bank.reads[sightings.first].completion.index, text));
+            return Err(CheckError::malformed(bank.reads[occurrences.first].completion.index, text));
         }
         Ok(bank)
     }
@@ -134,7 +134,7 @@ impl<'h> Bank<'h> {
         for (account, _) in balances {
             self.seen
                 .entry(account.clone())
-                .or_insert(Sightings { first: self.reads.len(), count: 0 })
+                .or_insert(Occurrences { first: self.reads.len(), count: 0 })
                 .count += 1;
         }
         Ok(())

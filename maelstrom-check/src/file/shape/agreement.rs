@@ -10,7 +10,7 @@ use std::{
 
 use super::{
     form::{is_collection, pair, steps},
-    misfit::invocations,
+    mismatch::invocations,
     table::{Object, Shape},
 };
 use crate::{

@@ -2,7 +2,7 @@
 
 use super::{
     form::{is_transaction, pair, steps},
-    misfit::invocations,
+    mismatch::invocations,
 };
 use crate::{
     Value,

@@ -10,7 +10,7 @@
 mod agreement;
 mod foreign;
 mod form;
-mod misfit;
+mod mismatch;
 mod odd_results;
 mod table;
 mod translation;
@@ -22,7 +22,7 @@ pub(super) use self::{
     table::{Object, Shape},
 };
 use self::{
-    misfit::{Misfit, invocations},
+    mismatch::{Mismatch, invocations},
     odd_results::OddResults,
 };
 use super::HistoryFile;
@@ -125,15 +125,15 @@ impl HistoryFile {
         let is_empty = invocations(&self.history).next().is_none();
         shapes.sort_by_key(|shape| !shape.has_keys && !is_empty);
 
-        shapes.into_iter().find(|shape| shape.misfits(&self.history).next().is_none())
+        shapes.into_iter().find(|shape| shape.mismatches(&self.history).next().is_none())
     }
 
     /// Counts a point for each function of a shape that the history calls, and one for each value that fits then.
     fn nearness_to(&self, shape: Shape) -> usize {
         let points = invocations(&self.history).map(|(position, invocation)| {
-            match shape.misfit(&self.history, position) {
+            match shape.mismatch(&self.history, position) {
                 None => 3,
-                Some(misfit) if misfit.position != position => 2,
+                Some(mismatch) if mismatch.position != position => 2,
                 Some(_) => usize::from(shape.knows(&invocation.f)),
             }
         });
@@ -149,17 +149,19 @@ impl HistoryFile {
     /// Returns the error for a history without a shape: the first entry that lacks the nearest one, as the rarer form is the
     /// likely mistake.
     fn refusal(&self, workload: &str, shape: Shape) -> CheckError {
-        let misfit = shape.misfits(&self.history).next().expect("the history has no shape");
+        let mismatch = shape.mismatches(&self.history).next().expect("the history has no shape");
 
-        let text = shape.describe(misfit, workload, &self.history, |position| self.place(position));
+        let text = shape.describe(mismatch, workload, &self.history, |position| self.place(position));
         let of_test = || {
             foreign::test_of(&self.history)
                 .map(|test| format!("the history seems to be from {test}, which is not checked"))
         };
-        let hint =
-            self.hint_at_workloads().or_else(of_test).or_else(|| self.hint_at_entry(workload, shape, misfit));
+        let hint = self
+            .hint_at_workloads()
+            .or_else(of_test)
+            .or_else(|| self.hint_at_entry(workload, shape, mismatch));
 
-        error(self.history.outline().operations()[misfit.position].index, &text, hint)
+        error(self.history.outline().operations()[mismatch.position].index, &text, hint)
     }
 
     /// Names the workloads that the history fits, if there are any.
@@ -175,9 +177,9 @@ impl HistoryFile {
     }
 
     /// Returns a hint that says where else the mismatching operation would belong.
-    fn hint_at_entry(&self, workload: &str, shape: Shape, misfit: Misfit) -> Option<String> {
-        let other_half = self.history.other_half(misfit.position);
-        let invoked = other_half.map_or(misfit.position, |other| other.min(misfit.position));
+    fn hint_at_entry(&self, workload: &str, shape: Shape, mismatch: Mismatch) -> Option<String> {
+        let other_half = self.history.other_half(mismatch.position);
+        let invoked = other_half.map_or(mismatch.position, |other| other.min(mismatch.position));
         let f = &self.history.outline().operations()[invoked].f;
 
         let nearest = self.candidate_workloads();
@@ -201,7 +203,7 @@ impl HistoryFile {
         }
 
         let has_it =
-            |other: &Shape| other.object == shape.object && other.misfit(&self.history, invoked).is_none();
+            |other: &Shape| other.object == shape.object && other.mismatch(&self.history, invoked).is_none();
         Shape::all_of(workload).iter().any(has_it).then(|| "give all entries a key, or none".to_owned())
     }
 }

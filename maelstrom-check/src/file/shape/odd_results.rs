@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     form::pair,
-    misfit::{Misfit, Problem},
+    mismatch::{Mismatch, Problem},
     table::{Object, Shape, Success},
 };
 use crate::{
@@ -25,7 +25,7 @@ impl OddResults {
     /// Returns `None` if they are not the exception, or if it is not even known what an operation was meant to do.
     pub(super) fn find(shape: Shape, history: &History) -> Option<Self> {
         let positions =
-            shape.misfits(history).map(|it| is_only_result(shape, history, it).then_some(it.position));
+            shape.mismatches(history).map(|it| is_only_result(shape, history, it).then_some(it.position));
         let mut positions: BTreeSet<usize> = positions.collect::<Option<_>>()?;
 
         let successes = || history.outline().client_operations().filter(|(_, it)| it.kind == Kind::Ok);
@@ -80,11 +80,11 @@ impl OddResults {
     }
 }
 
-fn is_only_result(shape: Shape, history: &History, misfit: Misfit) -> bool {
+fn is_only_result(shape: Shape, history: &History, mismatch: Mismatch) -> bool {
     let entries = history.outline().operations();
-    let entry = &entries[misfit.position];
+    let entry = &entries[mismatch.position];
 
-    match (misfit.problem, shape.function(&entry.f).map(|function| function.success)) {
+    match (mismatch.problem, shape.function(&entry.f).map(|function| function.success)) {
         // A write may have written what it completes with, unless that is a mere word such as `:done`.
         (Problem::Differs(invoked), Some(Success::Repeats)) => {
             let is_word = |value: &Value| matches!(value, Value::Bool(_) | Value::String(_));

@@ -139,7 +139,7 @@ fn assess_replication(run: &Run, nodes: usize, quiet: Duration, has_replicated: 
 
     let mut assessment = Assessment::of_correctness(REPLICATED, verdict, remark);
     if fell_behind_near_final_reads(run) {
-        assessment.excuse_lag();
+        assessment.discount_lag();
     }
     assessment
 }

@@ -7,7 +7,7 @@ use std::io;
 
 use maelstrom_workbench::{__private::DiagnosticKind, Run, Severity, process};
 
-pub(super) use self::simulated::is_correct_with_patience;
+pub(super) use self::simulated::is_correct_with_extended_timeouts;
 use super::{definitions::Challenge, first_reason, judgement::Judgement};
 use crate::{
     arguments::{Plan, Test},
@@ -89,7 +89,7 @@ impl FurtherRuns {
     }
 
     /// Notes a run that has had a second chance for this judgement, and has not failed again.
-    fn excuse(&mut self, first: Judgement) {
+    fn note_second_chance(&mut self, first: Judgement) {
         self.late += u64::from(first == Judgement::MaybeLate);
         self.repeated += u64::from(matches!(first, Judgement::Silent | Judgement::Unknown));
         self.unavailable += u64::from(first == Judgement::Unavailable);

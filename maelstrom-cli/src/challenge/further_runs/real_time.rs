@@ -16,7 +16,7 @@ use crate::{
     challenge::{
         definitions::Challenge,
         judgement::{
-            Judgement, REAL_TIME_PATIENCE_S, SecondChance, fell_behind, has_impossible_result, with_latency,
+            Judgement, REAL_TIME_RECOVERY_S, SecondChance, fell_behind, has_impossible_result, with_latency,
         },
     },
     summary::count,
@@ -92,7 +92,7 @@ pub(super) fn make(
     repeat(suspects, at_once, &mut results, |waiting, plans| {
         println!(
             "{} failed or had no verdict. That can happen to a slow solution or on a busy machine, so they are repeated with \
-             {REAL_TIME_PATIENCE_S} s to recover, or without latency, {} at a time.\n",
+             {REAL_TIME_RECOVERY_S} s to recover, or without latency, {} at a time.\n",
             count(waiting, "run"),
             plans.len()
         );
@@ -163,7 +163,7 @@ impl Suspect {
         match SecondChance::of(self.judgement, &judged) {
             SecondChance::Cleared => {
                 results.valid += 1;
-                results.excuse(self.judgement);
+                results.note_second_chance(self.judgement);
                 results.keep(self.judgement, self.run);
             }
             SecondChance::Failed(position) => results.fail(repetitions.swap_remove(position).run),

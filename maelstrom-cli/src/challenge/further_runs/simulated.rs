@@ -23,7 +23,7 @@ use crate::{
     challenge::{
         definitions::Challenge,
         first_reason,
-        judgement::{Judgement, SecondChance, with_latency, with_patience},
+        judgement::{Judgement, SecondChance, with_extended_timeouts, with_latency},
     },
     output::show_progress,
     test::Transcribed,
@@ -85,9 +85,9 @@ fn exceeded_limit(messages: u64, bytes: u64) -> Option<String> {
 }
 
 /// Whether a simulated run is valid with much more time. A run in real time would be another run.
-pub(in crate::challenge) fn is_correct_with_patience(plan: &Plan) -> bool {
-    let patient = || Attempt::make(plan_of(with_patience(plan.test.clone()), plan, 0));
-    plan.test.simulate && patient().is_ok_and(|attempt| attempt.judgement == Judgement::Valid)
+pub(in crate::challenge) fn is_correct_with_extended_timeouts(plan: &Plan) -> bool {
+    let extended = || Attempt::make(plan_of(with_extended_timeouts(plan.test.clone()), plan, 0));
+    plan.test.simulate && extended().is_ok_and(|attempt| attempt.judgement == Judgement::Valid)
 }
 
 fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<()> {
@@ -96,7 +96,7 @@ fn add(results: &mut FurtherRuns, number: u64, attempt: Attempt) -> ControlFlow<
     match judgement {
         Judgement::Valid => {
             results.valid += 1;
-            results.excuse(earlier.unwrap_or(judgement));
+            results.note_second_chance(earlier.unwrap_or(judgement));
         }
         Judgement::Unknown => {
             results.add_unknown(&run.run);

@@ -18,9 +18,9 @@ use crate::arguments::Test;
 const POLL_TIMEOUT_S: u32 = 60;
 /// The client timeout and the recovery time, in seconds, before a simulated run counts as wrong. It suffices
 /// for nodes that process all requests one by one.
-const PATIENCE_S: u32 = 600;
+const EXTENDED_TIMEOUT_S: u32 = 600;
 /// The time for the recovery in real time, in which the user waits. It is twice as long as any partition of a challenge.
-pub(super) const REAL_TIME_PATIENCE_S: u32 = 45;
+pub(super) const REAL_TIME_RECOVERY_S: u32 = 45;
 
 /// The name of the checker whose failure alone does not make the results wrong.
 const AVAILABILITY: &str = "availability";
@@ -82,7 +82,7 @@ impl Judgement {
     }
 
     /// Whether a busy machine can explain that this run has this judgement.
-    pub(super) fn is_excused(self, run: &Run) -> bool {
+    pub(super) fn is_explained_by_load(self, run: &Run) -> bool {
         match self {
             Self::Wrong => false,
             Self::MaybeLate => fell_behind_near_final_reads(run),
@@ -96,7 +96,7 @@ impl Judgement {
             // fly.io demands availability only without latency.
             Self::Unavailable => Some(passed.clone()),
             Self::MaybeLate | Self::Silent | Self::Unknown => {
-                Some(with_patience(with_latency(challenge, passed)))
+                Some(with_extended_timeouts(with_latency(challenge, passed)))
             }
             Self::Valid | Self::TooLarge | Self::Wrong => None,
         }
@@ -114,14 +114,14 @@ pub(super) enum SecondChance {
 
 impl SecondChance {
     pub(super) fn of(first: Judgement, repetitions: &[(Judgement, &Run)]) -> Self {
-        let has_no_excuse = |(judgement, run): &(Judgement, &Run)| match judgement {
+        let is_real_failure = |(judgement, run): &(Judgement, &Run)| match judgement {
             // Only then was it repeated without latency.
             Judgement::Unavailable => first == Judgement::Unavailable && !fell_behind(run),
-            _ => judgement.is_failure() && !judgement.is_excused(run),
+            _ => judgement.is_failure() && !judgement.is_explained_by_load(run),
         };
         let judgements = || repetitions.iter().map(|(judgement, _)| *judgement);
 
-        if let Some(position) = repetitions.iter().position(has_no_excuse) {
+        if let Some(position) = repetitions.iter().position(is_real_failure) {
             Self::Failed(position)
         } else if judgements().any(|it| it == Judgement::Valid) && !judgements().any(Judgement::is_failure) {
             Self::Cleared
@@ -165,13 +165,13 @@ pub(super) fn allow_for_slow_polls(test: &mut Test) {
     }
 }
 
-pub(super) fn with_patience(mut test: Test) -> Test {
+pub(super) fn with_extended_timeouts(mut test: Test) -> Test {
     if test.simulate {
-        test.options.client_timeout = Some(PATIENCE_S.to_string());
-        test.options.recovery_time = Some(PATIENCE_S.to_string());
+        test.options.client_timeout = Some(EXTENDED_TIMEOUT_S.to_string());
+        test.options.recovery_time = Some(EXTENDED_TIMEOUT_S.to_string());
     } else {
         allow_for_slow_polls(&mut test);
-        test.options.recovery_time = Some(REAL_TIME_PATIENCE_S.to_string());
+        test.options.recovery_time = Some(REAL_TIME_RECOVERY_S.to_string());
     }
     test
 }

@@ -42,7 +42,7 @@ pub fn init(program: &str) -> LogGuard {
 
 /// A node may quote a client's line breaks, so its mark keeps any of its lines from passing for one of the host.
 pub(crate) async fn log_for_node(text: &str) {
-    QUEUE.push_patiently(line(Level::INFO, &format!("node: {text}"))).await;
+    QUEUE.push_with_backpressure(line(Level::INFO, &format!("node: {text}"))).await;
 }
 
 impl Drop for LogGuard {

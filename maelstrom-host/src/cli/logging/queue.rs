@@ -18,16 +18,16 @@ use tracing::Level;
 use crate::transport::budget::{Budget, Reservation};
 
 /// How long a line of the node waits for free space in the queue before it is dropped.
-const PATIENCE: Duration = Duration::from_millis(500);
+const FULL_QUEUE_TIMEOUT: Duration = Duration::from_millis(500);
 const FLUSH_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct LogQueue {
     lines: mpsc::Sender<(String, Reservation)>,
     /// The capacity for the host's own lines. The node's lines have a separate budget, so a verbose node
     /// can't crowd out a line of its host.
-    prompt: Budget,
+    host_budget: Budget,
     /// The capacity for the node's lines.
-    patient: Budget,
+    node_budget: Budget,
     /// The number of lines that were dropped since the last write.
     dropped: Arc<AtomicU64>,
 }
@@ -48,20 +48,25 @@ impl LogQueue {
                 }
             }
         });
-        Self { lines, prompt: Budget::new(max_bytes / 2), patient: Budget::new(max_bytes / 2), dropped }
+        Self {
+            lines,
+            host_budget: Budget::new(max_bytes / 2),
+            node_budget: Budget::new(max_bytes / 2),
+            dropped,
+        }
     }
 
     pub(super) fn push(&self, line: String) {
-        self.send(self.prompt.try_reserve(line.len()), line);
+        self.send(self.host_budget.try_reserve(line.len()), line);
     }
 
     /// Queues a line of the node, and waits for free space if the log's reader is merely slow. If the reader
     /// has stopped, only the first line waits, and later ones are dropped at once.
-    pub(super) async fn push_patiently(&self, line: String) {
-        let mut reservation = self.patient.try_reserve(line.len());
+    pub(super) async fn push_with_backpressure(&self, line: String) {
+        let mut reservation = self.node_budget.try_reserve(line.len());
 
         if reservation.is_none() && self.dropped.load(Ordering::Relaxed) == 0 {
-            reservation = timeout(PATIENCE, self.patient.reserve(line.len())).await.ok();
+            reservation = timeout(FULL_QUEUE_TIMEOUT, self.node_budget.reserve(line.len())).await.ok();
         }
         self.send(reservation, line);
     }
@@ -69,7 +74,7 @@ impl LogQueue {
     pub(super) fn flush(&self) {
         let began = Instant::now();
 
-        while self.prompt.used() + self.patient.used() > 0 && began.elapsed() < FLUSH_TIME {
+        while self.host_budget.used() + self.node_budget.used() > 0 && began.elapsed() < FLUSH_TIME {
             thread::sleep(Duration::from_millis(1));
         }
     }
@@ -96,7 +101,7 @@ mod tests {
 
         for _ in 0..5_000 {
             queue.push(line.clone());
-            queue.push_patiently(line.clone()).await;
+            queue.push_with_backpressure(line.clone()).await;
         }
         drop(queue);
 

@@ -99,11 +99,11 @@ impl Process {
         Ok(Self { id, input: Some(input), waiting_bytes, output, supervisor })
     }
 
-    pub(super) fn check_room_for_client(&self) -> Result<()> {
-        self.check_room(MAX_WAITING_BYTES_FOR_CLIENTS)
+    pub(super) fn check_capacity_for_client(&self) -> Result<()> {
+        self.check_capacity(MAX_WAITING_BYTES_FOR_CLIENTS)
     }
 
-    fn check_room(&self, limit: usize) -> Result<()> {
+    fn check_capacity(&self, limit: usize) -> Result<()> {
         if self.waiting_bytes.load(Ordering::Relaxed) >= limit {
             return Err(Error::temporarily_unavailable(format_args!(
                 "the node is a slow consumer, for which {} MiB of messages wait",
@@ -115,7 +115,7 @@ impl Process {
 
     /// After an error, the node never gets the line.
     pub(super) fn send(&self, priority: Priority, line: Bytes) -> Result<()> {
-        self.check_room(MAX_WAITING_BYTES)?;
+        self.check_capacity(MAX_WAITING_BYTES)?;
 
         self.waiting_bytes.fetch_add(line.len() + BYTES_PER_LINE, Ordering::Relaxed);
         let sent = self.input.as_ref().and_then(|input| input.send((priority, line)).ok());

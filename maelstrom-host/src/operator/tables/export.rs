@@ -83,7 +83,7 @@ fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Pat
     let mut exporter = Exporter::new(unfinished.draft.path()).map_err(writing)?;
     let summary = reader.read(|text, record| {
         if matches!(split(record), (MANIFEST_PART, _) | (_, Record::Remove { .. })) {
-            return Err(foreign(record));
+            return Err(unexpected_record(record));
         }
         exporter.add(text, record).map_err(writing)
     })?;
@@ -102,7 +102,7 @@ fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Pat
 }
 
 /// The files keep no order between their records, on which a removal or a second value would depend.
-fn foreign(record: &Record) -> Error {
+fn unexpected_record(record: &Record) -> Error {
     Error::malformed_request(format_args!(
         "the backup has the record `{:.80}`, which `backup` would not have written: restore the file, and export a new backup",
         record.to_string()
@@ -188,7 +188,7 @@ impl<'d> Exporter<'d> {
                 let field = Field { part: part.to_owned(), name: key.to_string() };
 
                 if self.manifest.contains_key(&field.file_name(Shape::Value)) {
-                    return Err(foreign(&record));
+                    return Err(unexpected_record(&record));
                 }
                 if without_value.remove(&field).is_some() && self.write_whole(field, Some(value.as_str()))? {
                     continue;

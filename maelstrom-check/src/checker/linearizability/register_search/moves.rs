@@ -45,7 +45,7 @@ pub(super) struct Moves<'w, 'p> {
     pub(super) window: &'w Window<'p>,
     pub(super) excess: Excess,
     /// The maximum number of heads or tails.
-    pub(super) room: usize,
+    pub(super) capacity: usize,
     /// The remaining steps, and the remaining bytes for the configurations in `following`.
     pub(super) budget: Budget,
     pub(super) following: &'w mut Vec<Configuration>,
@@ -146,7 +146,7 @@ impl Moves<'_, '_> {
 
         let heads = self.walk(&start, Direction::Backwards, place)?;
         if heads.needs_merge {
-            return self.add_tails(forgiven(start, place), from.value, due, place);
+            return self.add_tails(dominating(start, place), from.value, due, place);
         }
 
         for head in heads.found.into_iter().chain([start]) {
@@ -178,7 +178,7 @@ impl Moves<'_, '_> {
         let mut tails = Vec::new();
         if head.owed & !self.window.writes & eligible(&head, place) != 0 {
             let walk = self.walk(&head, Direction::Forwards, place)?;
-            tails = if walk.needs_merge { vec![forgiven(head.clone(), place)] } else { walk.found };
+            tails = if walk.needs_merge { vec![dominating(head.clone(), place)] } else { walk.found };
             tails.retain(|tail| tail.owed != head.owed);
         }
 
@@ -230,7 +230,7 @@ impl Moves<'_, '_> {
                 if found.iter().chain([start]).any(|other| other.dominates(&reached)) {
                     continue;
                 }
-                if found.len() == self.room {
+                if found.len() == self.capacity {
                     return Ok(Walk { found, needs_merge: self.excess == Excess::Merge });
                 }
                 found.push(reached);
@@ -342,7 +342,7 @@ fn eligible(from: &Configuration, place: Place) -> Slots {
 
 /// Returns a configuration that dominates whatever calls at a place could make of this one: it owes none of them, and has
 /// used none up.
-fn forgiven(mut configuration: Configuration, place: Place) -> Configuration {
+fn dominating(mut configuration: Configuration, place: Place) -> Configuration {
     configuration.owed &= !eligible(&configuration, place);
     configuration
 }

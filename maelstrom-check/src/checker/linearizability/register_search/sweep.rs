@@ -108,8 +108,8 @@ impl Sweep<'_> {
         following: &mut Vec<Configuration>,
     ) -> Result<(), Exhausted> {
         let budget = Budget { bytes: self.budget.bytes / CANDIDATES_IN_MEMORY, ..self.budget };
-        let room = width.saturating_add(2);
-        let mut moves = Moves { window: &self.window, excess: trail.excess, room, budget, following };
+        let capacity = width.saturating_add(2);
+        let mut moves = Moves { window: &self.window, excess: trail.excess, capacity, budget, following };
 
         let result = trail.last.configurations.iter().try_for_each(|from| moves.linearize_due(from));
         self.budget.steps = moves.budget.steps;

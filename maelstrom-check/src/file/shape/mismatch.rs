@@ -12,7 +12,7 @@ use crate::{
 
 /// An entry that does not have a shape.
 #[derive(Clone, Copy)]
-pub(super) struct Misfit {
+pub(super) struct Mismatch {
     pub(super) position: usize,
     pub(super) problem: Problem,
 }
@@ -28,20 +28,20 @@ pub(super) enum Problem {
 
 impl Shape {
     /// Returns the entries that don't fit, at most one of each operation.
-    pub(super) fn misfits(self, history: &History) -> impl Iterator<Item = Misfit> {
-        invocations(history).filter_map(move |(position, _)| self.misfit(history, position))
+    pub(super) fn mismatches(self, history: &History) -> impl Iterator<Item = Mismatch> {
+        invocations(history).filter_map(move |(position, _)| self.mismatch(history, position))
     }
 
     /// Returns what does not fit in the operation that is invoked at this position.
     ///
     /// Only a success has a result. The value of any other completion is [replaced](Self::translate) if it does not fit.
-    pub(super) fn misfit(self, history: &History, invoked: usize) -> Option<Misfit> {
+    pub(super) fn mismatch(self, history: &History, invoked: usize) -> Option<Mismatch> {
         let entries = history.outline().operations();
         let invocation = &entries[invoked];
         let completed = history.other_half(invoked).filter(|completed| entries[*completed].kind == Kind::Ok);
 
         let Some(function) = self.function(&invocation.f) else {
-            return Some(Misfit { position: invoked, problem: Problem::Function });
+            return Some(Mismatch { position: invoked, problem: Problem::Function });
         };
 
         // Programs that write the history afterwards put the result of a read into both entries.
@@ -51,7 +51,7 @@ impl Shape {
                 && completed.is_some_and(|completed| history.entry(completed).value == invocation.value)
         };
         if !self.has_form(&invocation.value, function.arguments) && !has_its_result() {
-            return Some(Misfit { position: invoked, problem: Problem::Value(function.arguments) });
+            return Some(Mismatch { position: invoked, problem: Problem::Value(function.arguments) });
         }
 
         // The outline lacks long lists, which are worth unpacking only if null does not fit in their place, or if a
@@ -61,7 +61,7 @@ impl Shape {
         if self.object != Object::Counter {
             problem(&entries[completed].value)?;
         }
-        problem(&history.entry(completed).value).map(|problem| Misfit { position: completed, problem })
+        problem(&history.entry(completed).value).map(|problem| Mismatch { position: completed, problem })
     }
 
     /// Returns what is wrong with the value of a completion, given the position and the value of its invocation.
@@ -92,16 +92,16 @@ impl Shape {
     /// Says what a mismatch is, and what was expected. `place` says where an entry is in the file.
     pub(super) fn describe(
         self,
-        misfit: Misfit,
+        mismatch: Mismatch,
         workload: &str,
         history: &History,
         place: impl Fn(usize) -> String,
     ) -> String {
-        let entry = history.entry(misfit.position);
+        let entry = history.entry(mismatch.position);
         let (f, value) = (format::truncated(&entry.f, 60), format::value(&entry.value));
         let verb = if entry.kind == Kind::Invoke { "is invoked" } else { "completes" };
 
-        match misfit.problem {
+        match mismatch.problem {
             Problem::Function => {
                 let own = self.functions.iter().filter(|function| function.translate.is_none());
                 let names: Vec<_> = own.map(|function| function.name).collect();

@@ -16,9 +16,10 @@ use crate::transport::host_status::{HostStatus, KnownFields, SingleNode};
 pub(super) const ROUND: Duration = Duration::from_millis(250);
 /// How long a host gets attempts after its status.
 const STATUS_LIFE: Duration = Duration::from_millis(550);
-/// After this many rounds without an answer, a host counts as gone,
+/// The number of rounds without an answer after which a host counts as gone.
 pub(super) const SILENT_ROUNDS: u32 = 20;
-/// or after this many if another leads. Without a leader's status, the silence may be that of the client's own link.
+/// The number of rounds without an answer after which a host counts as gone if another host leads. Without a
+/// leader's status, the silence may be that of the client's own link.
 const FAILOVER_ROUNDS: u32 = 2;
 
 #[derive(Default)]

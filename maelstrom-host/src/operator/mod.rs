@@ -33,11 +33,13 @@ use crate::{
 
 /// How long a command waits for a server that is starting.
 const SERVER_START_TIME: Duration = Duration::from_secs(5);
-/// How long a status poll waits for its first answer,
+/// How long a status poll waits for its first answer.
 const FIRST_ANSWER_TIME: Duration = Duration::from_secs(6);
-/// then for a host that is known,
+/// How long a status poll waits for a known host after the first answer. The time that the first answer took
+/// is added.
 const STATUS_POLL_TIME: Duration = Duration::from_millis(2_500);
-/// and for one that nobody has mentioned. These two grow by the time that the first answer took.
+/// How long a status poll waits after the first answer for a host that nobody has mentioned. The time that
+/// the first answer took is added.
 const STRANGER_TIME: Duration = Duration::from_millis(100);
 /// A member gives up a little earlier, and says why.
 const REPLY_TIME: Duration = Duration::from_secs(12);

@@ -77,9 +77,9 @@ pub struct Network {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Servers {
     pub given: usize,
-    /// The addresses of those that do not accept it,
+    /// The addresses of the servers that do not accept the host.
     pub down: Vec<String>,
-    /// and of those without a route to its own.
+    /// The addresses of the servers that have no route to the host's own server.
     pub cut_off: Vec<String>,
 }
 

@@ -3,9 +3,9 @@
 
 use maelstrom::{Error, Result};
 
-/// An *inbox* is the name under which a sender gets one reply. It begins with this,
+/// The prefix of an *inbox*, which is the name under which a sender gets one reply.
 pub const INBOX: &str = "_INBOX.";
-/// or with this if NATS has passed the request from one account to another.
+/// The prefix of an inbox if NATS has passed the request from one account to another.
 pub const FOREIGN_INBOX: &str = "_R_.";
 /// What people see of a service without a name.
 pub(crate) const UNNAMED: &str = "maelstrom";

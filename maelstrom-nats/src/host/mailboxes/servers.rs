@@ -8,9 +8,9 @@ use tokio::task::JoinHandle;
 
 use crate::host::{client_connection::Surveyor, reach::Survey};
 
-/// The pause between two surveys,
+/// The pause between two surveys.
 const PAUSE: Duration = Duration::from_secs(4);
-/// and the same while a server is missing.
+/// The pause between two surveys while a server is missing.
 const SHORT_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct ServerWatch {

@@ -29,17 +29,17 @@ impl Reader {
     /// Returns the span for generated tokens whose errors should point at the user's token at `span`. In an
     /// editor they keep the macro's call-site span instead, because the editor would show each of them as a
     /// meaning of the user's token.
-    pub(crate) fn lent(self, span: Span) -> Span {
+    pub(crate) fn error_span(self, span: Span) -> Span {
         match self {
             Self::Compiler => span,
             Self::Editor => Span::call_site(),
         }
     }
 
-    /// Returns an identifier that is derived from one of the user's, with the span that [`lent`](Self::lent)
-    /// gives it.
-    pub(crate) fn unlinked(self, mut name: Ident) -> Ident {
-        name.set_span(self.lent(name.span()));
+    /// Returns an identifier that is derived from one of the user's, with the span that
+    /// [`error_span`](Self::error_span) gives it.
+    pub(crate) fn with_error_span(self, mut name: Ident) -> Ident {
+        name.set_span(self.error_span(name.span()));
         name
     }
 }

@@ -54,7 +54,8 @@ pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
 /// Generates a reference to the part within a gossiped field of the local variable `state`, after the field
 /// has lent its value to that part.
 pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStream {
-    let (module, state, span) = (module(part, model), &names.state, model.reader.lent(part.field.span()));
+    let (module, state, span) =
+        (module(part, model), &names.state, model.reader.error_span(part.field.span()));
 
     if model.is_shared() {
         let field = place(&quote_spanned!(span=> (**#state)), &part.field);
@@ -91,7 +92,7 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
 
     let options = gossip.options.iter().map(|(name, value)| quote!(#name: #value,));
     let on_change = on_change(gossip.on_change.as_ref(), model, names);
-    let call = quote_spanned!(model.reader.lent(field.span())=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
+    let call = quote_spanned!(model.reader.error_span(field.span())=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
 
     quote! {
         #[allow(clippy::needless_update)]

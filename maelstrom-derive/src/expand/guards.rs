@@ -153,7 +153,7 @@ fn atomic(model: &Model) -> TokenStream {
     let allow_lints = allow_lints(model);
 
     let check = (model.volatile.is_none() && !model.has_errors).then(|| {
-        let span = model.reader.lent(word.span());
+        let span = model.reader.error_span(word.span());
         let node = relocated(quote!(<#self_ty as #krate::Node>), span);
         quote_spanned!(span=> const _: () = #node::MESSAGES.check_atomic_fields();)
     });
@@ -174,7 +174,8 @@ fn unless_shared(model: &Model, names: &Names) -> TokenStream {
                    `node: &Handle<Self>` in its place, and call `node.with(|node| …)`. Or add `async` to `#[maelstrom::node(…)]`, whose \
                    handlers then all take `&self`";
 
-    let failure = |first: &Ident| quote_spanned!(model.reader.lent(first.span())=> ::core::panic!(#message));
+    let failure =
+        |first: &Ident| quote_spanned!(model.reader.error_span(first.span())=> ::core::panic!(#message));
     let value = model.first_sharing.as_ref().map_or_else(|| quote!(()), failure);
 
     quote! {

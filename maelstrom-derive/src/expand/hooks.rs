@@ -4,7 +4,7 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
-use super::{Names, call, clone_state, gossip, state_ty, tried};
+use super::{Names, call, clone_state, gossip, state_ty, try_call};
 use crate::model::{Callee, Cfg, Init, Model, Status};
 
 /// Generates `Config` and `init`. If the handler has a `cfg`, generates default ones for the opposite condition.
@@ -37,7 +37,7 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let config = |_, _| quote!(config);
     if callee.is_async {
-        let node = gossip::prepared(tried(callee, model, names, true, config), model, names);
+        let node = gossip::prepared(try_call(callee, model, names, true, config), model, names);
         let state = if model.is_shared() { quote!(::std::rc::Rc::new(#node)) } else { node };
         return future(model, names, &quote!(::core::result::Result::Ok(#state)));
     }
@@ -87,7 +87,8 @@ pub(super) fn shutdown(callee: &Callee, model: &Model, names: &Names) -> TokenSt
     let (state_ty, done) = (state_ty(model), quote!(::core::result::Result::Ok(())));
     let no_input = |_, _| TokenStream::new();
     let body = if callee.is_async {
-        let (clone_state, call) = (clone_state(callee, names), tried(callee, model, names, true, no_input));
+        let (clone_state, call) =
+            (clone_state(callee, names), try_call(callee, model, names, true, no_input));
         let future = future(model, names, &quote!(#call; #done));
         quote!(#clone_state #future)
     } else {

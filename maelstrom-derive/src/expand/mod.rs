@@ -347,7 +347,7 @@ fn state_ty(model: &Model) -> TokenStream {
 /// causes the sharing, or else `span`.
 fn sharing_span(span: Span, model: &Model) -> Span {
     let handler = model.first_sharing.as_ref().filter(|first| *first != "async");
-    model.reader.lent(handler.map_or(span, Ident::span))
+    model.reader.error_span(handler.map_or(span, Ident::span))
 }
 
 /// Generates the clone of the state for an `async` method that takes `&self`.
@@ -404,7 +404,7 @@ fn fallible(result: &TokenStream, span: Span, callee: &Callee, model: &Model) ->
 }
 
 /// Like [`call`], but the generated code propagates the method's error to the enclosing function.
-fn tried(
+fn try_call(
     callee: &Callee,
     model: &Model,
     names: &Names,

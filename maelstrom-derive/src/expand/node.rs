@@ -6,7 +6,7 @@ use syn::ext::IdentExt;
 
 use super::{
     Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, modules::link,
-    parameters, parts, payload, protocols, reply, state_ty, tried,
+    parameters, parts, payload, protocols, reply, state_ty, try_call,
 };
 use crate::{
     model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model, Passing},
@@ -135,7 +135,7 @@ fn fallback(model: &Model, names: &Names) -> TokenStream {
     let message = &names.message;
     let not_supported = quote!(return ::core::result::Result::Err(#message.body.payload.not_supported()););
     let Some(callee) = &model.fallback else { return not_supported };
-    let call = tried(callee, model, names, false, |_, span| located(message, span));
+    let call = try_call(callee, model, names, false, |_, span| located(message, span));
     let mark = coverage::mark(callee, model, names);
     let call = quote!(#mark #call; return ::core::result::Result::Ok(()););
     let Some(Cfg(condition)) = &callee.cfg else { return call };
@@ -149,7 +149,7 @@ fn fallback(model: &Model, names: &Names) -> TokenStream {
 
 fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let Handler { callee, message, reply, .. } = handler;
-    let call = tried(callee, model, names, false, |index, _| {
+    let call = try_call(callee, model, names, false, |index, _| {
         let Field { ident, passing, .. } = &message.fields[index];
         match passing {
             Passing::Value | Passing::CowStr => quote!(#ident),
@@ -234,7 +234,7 @@ fn event_arm(handler: &EventHandler, model: &Model, names: &Names) -> TokenStrea
     }
     let idents: Vec<_> = handler.fields.iter().map(|field| &field.ident).collect();
     let pattern = (!idents.is_empty()).then(|| quote!({ #(#idents),* }));
-    let call = tried(&handler.callee, model, names, false, |index, _| idents[index].to_token_stream());
+    let call = try_call(&handler.callee, model, names, false, |index, _| idents[index].to_token_stream());
     let name = handler.callee.method.unraw().to_string();
     let body = run(&handler.callee, &name, model, names, quote!(#call;));
     quote! {

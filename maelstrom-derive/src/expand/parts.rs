@@ -32,7 +32,7 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
             };
         }
 
-        let at_field = model.reader.lent(field.span());
+        let at_field = model.reader.error_span(field.span());
         let this = quote_spanned!(at_field=> self);
         let field = quote_spanned!(at_field=> &#this.#field);
 
@@ -88,7 +88,7 @@ pub(super) fn at_type(part: &Part, model: &Model, tokens: impl ToTokens) -> Toke
 }
 
 fn type_span(part: &Part, model: &Model) -> Span {
-    model.reader.lent(part.ty.span())
+    model.reader.error_span(part.ty.span())
 }
 
 fn event_variant(part: &Part, model: &Model, names: &Names) -> TokenStream {
@@ -107,7 +107,7 @@ fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
 }
 
 pub(super) fn accessor(part: &Part, model: &Model) -> Ident {
-    format_ident!("__{}", part.field.unraw(), span = model.reader.lent(part.field.span()))
+    format_ident!("__{}", part.field.unraw(), span = model.reader.error_span(part.field.span()))
 }
 
 /// Generates the `PartMessages` of each part.
@@ -187,7 +187,7 @@ fn checks(model: &Model, node: &TokenStream) -> TokenStream {
 
     let checks = names.enumerate().map(|(index, name)| {
         let index = Literal::usize_unsuffixed(index);
-        quote_spanned!(model.reader.lent(name.span())=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
+        quote_spanned!(model.reader.error_span(name.span())=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
     });
     checks.collect()
 }

@@ -23,7 +23,7 @@ pub(super) fn listed(model: &Model) -> TokenStream {
 pub(super) fn messages(model: &Model) -> impl Iterator<Item = TokenStream> {
     model.protocols.iter().map(|protocol| {
         let messages = declares(protocol, model, &quote!(DECLARED));
-        let span = model.reader.lent(protocol.path.span());
+        let span = model.reader.error_span(protocol.path.span());
         let (krate, path) = (relocated(&model.krate, span), &protocol.path);
         let signature = model.atomic.is_some().then(
             || quote_spanned!(span=> <Self as #krate::__private::protocol::Implements<dyn #path>>::signature),
@@ -38,7 +38,7 @@ pub(super) fn calls(model: &Model, names: &Names) -> impl Iterator<Item = TokenS
     let Names { state, ctx, message, .. } = names;
 
     model.protocols.iter().map(move |ListedProtocol { path, .. }| {
-        let span = model.reader.lent(path.span());
+        let span = model.reader.error_span(path.span());
         let krate = relocated(&model.krate, span);
         quote_spanned!(span=> <Self as #krate::__private::protocol::Implements<dyn #path>>::receive(#state, #ctx, #message))
     })

@@ -77,7 +77,7 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
             return Ok(());
         }
         "rename" => {
-            set(&mut gossip.rename, word, former_name(input)?, errors);
+            set(&mut gossip.rename, word, old_name(input)?, errors);
             return Ok(());
         }
         "interval" | "timeout" => duration(input)?,
@@ -94,7 +94,7 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
 
 /// Parses the string in `rename = "…"`, which has to be a valid field name. Any other string could address
 /// the storage of another part.
-fn former_name(input: ParseStream<'_>) -> Result<Ident> {
+fn old_name(input: ParseStream<'_>) -> Result<Ident> {
     const HELP: &str = "expected the former name of the field, in quotation marks: `rename = \"old\"`";
 
     let literal: LitStr = input.parse().map_err(|error| syn::Error::new(error.span(), HELP))?;

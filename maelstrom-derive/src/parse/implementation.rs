@@ -51,7 +51,7 @@ pub(crate) fn implementation(
                     generics: &block.header.generics,
                     krate: &model.krate,
                     first_sharing: first_sharing(block, &arguments),
-                    first_changing: receiver::first_changing(block),
+                    first_exclusive: receiver::first_exclusive(block),
                     parts: &[],
                     case: arguments.case(),
                 };

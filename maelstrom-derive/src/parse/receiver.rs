@@ -19,7 +19,7 @@ pub(super) const USE_WITH: &str = "call `node.with(|node| …)`";
 
 /// Returns the first handler that needs exclusive access to the node. If there is one, the block's handlers
 /// can't share the node, and the error is reported at each handler that tries to share it.
-pub(super) fn first_changing(block: &Impl) -> Option<&Ident> {
+pub(super) fn first_exclusive(block: &Impl) -> Option<&Ident> {
     let changes_node = |method: &&Method| {
         let is_handler = !matches!(block.annotation_of(method), None | Some("init" | STATUS | INVARIANT));
         let is_exclusive = match method.sig.asyncness {
@@ -34,7 +34,7 @@ pub(super) fn first_changing(block: &Impl) -> Option<&Ident> {
 
 /// Reports the option `async` in a block whose handlers can't share the node.
 pub(super) fn check_option(block: &Impl, option: Option<&Ident>, errors: &mut Errors) {
-    let (Some(option), Some(changing)) = (option, first_changing(block)) else { return };
+    let (Some(option), Some(changing)) = (option, first_exclusive(block)) else { return };
 
     let message = format_args!(
         "with this option no handler can change the node, but `{changing}` does: remove it, and let all `async` handlers take \
@@ -122,7 +122,7 @@ impl MethodParser<'_> {
             return;
         };
 
-        match (reference(receiver, |ty| self.is_node(ty)), self.first_changing) {
+        match (reference(receiver, |ty| self.is_node(ty)), self.first_exclusive) {
             // A `Handle` after `&self` has an error of its own, with the same fix.
             (Some(None), Some(changing)) if waits && !self.has_misplaced_handle() => {
                 let message = format_args!(

@@ -59,7 +59,7 @@ impl<'m> MethodParser<'m> {
     pub(super) fn returned(&self, expected: Expected) -> Returned<'m> {
         match &self.method.sig.output {
             ReturnType::Default => Returned::default(),
-            ReturnType::Type(_, ty) => self.take_apart(ty, expected),
+            ReturnType::Type(_, ty) => self.split_return_type(ty, expected),
         }
     }
 
@@ -79,7 +79,7 @@ impl<'m> MethodParser<'m> {
 
     /// Splits a return type. The type is treated as a `Result` if it is spelt so, or if no other type would
     /// be valid there. rustc checks that assumption.
-    pub(super) fn take_apart(&self, ty: &'m Type, expected: Expected) -> Returned<'m> {
+    pub(super) fn split_return_type(&self, ty: &'m Type, expected: Expected) -> Returned<'m> {
         let unless_unit = |ty: &'m Type| (!types::is_unit(ty)).then_some(ty);
         let result = |value| Returned { value, result: Some(ty) };
         let plain = Returned { value: unless_unit(ty), result: None };

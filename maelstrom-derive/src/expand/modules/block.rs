@@ -39,7 +39,7 @@ fn callback(model: &Model, names: &Names) -> TokenStream {
 
     // rustc reports no lints on macro-generated tokens, so use the span of the user's type.
     let name =
-        Ident::new("add_this_module_to_the_handlers_of_its_node", model.reader.lent(model.name.span()));
+        Ident::new("add_this_module_to_the_handlers_of_its_node", model.reader.error_span(model.name.span()));
 
     quote! {
         #[#lint]

@@ -162,7 +162,7 @@ impl Linked<'_> {
             }
 
             let arms = events.iter().map(|event| {
-                let (cfg, variant) = (event.cfg(), self.model.reader.unlinked(event.variant()));
+                let (cfg, variant) = (event.cfg(), self.model.reader.with_error_span(event.variant()));
                 quote!(#cfg event @ #enum_::#variant { .. } => #body,)
             });
             arms.collect()
@@ -254,8 +254,10 @@ impl Linked<'_> {
             let (ty, field) =
                 (&self.parameter_types(part, events, index)[0], &events[index].parameters[0].name);
             let (module, of_module) = (&part.ty, names.module_event());
-            let (conversion, variant) =
-                (format_ident!("{}", conversion(part)), model.reader.unlinked(events[index].variant()));
+            let (conversion, variant) = (
+                format_ident!("{}", conversion(part)),
+                model.reader.with_error_span(events[index].variant()),
+            );
 
             tokens.extend(quote! {
                 fn #constructor(value: #ty) -> Self {

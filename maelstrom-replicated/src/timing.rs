@@ -51,7 +51,7 @@ pub(crate) const ROUTINE_INTERVAL: Duration = heartbeats(20);
 /// The least time between two checks that load the data or pause the service.
 pub(crate) const COSTLY_CHECK_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(5);
 /// How often the same trouble is logged.
-pub(crate) const COMPLAINT_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60);
+pub(crate) const WARNING_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60);
 
 // Waiting for other members
 

@@ -54,7 +54,7 @@ struct Inner {
     fields: Map<String, Value>,
     source: Option<Arc<dyn StdError + Send + Sync>>,
     /// Where a conversion leaves why it could not read the fields. `From` has no other way to tell its caller.
-    complaint: Option<Arc<OnceLock<String>>>,
+    decode_error: Option<Arc<OnceLock<String>>>,
     origin: Option<Origin>,
 }
 
@@ -222,7 +222,7 @@ impl Error {
             text: text.to_string(),
             fields: Map::new(),
             source: None,
-            complaint: None,
+            decode_error: None,
             origin: None,
         }))
     }
@@ -321,16 +321,16 @@ impl Error {
         Self::crash(&self).with_origin(self.0.origin)
     }
 
-    /// Sets where [`complain`](Self::complain) leaves its text.
-    pub(crate) fn with_complaint(mut self, complaint: Arc<OnceLock<String>>) -> Self {
-        self.0.complaint = Some(complaint);
+    /// Sets where [`report_decode_error`](Self::report_decode_error) leaves its text.
+    pub(crate) fn with_decode_error_slot(mut self, decode_error: Arc<OnceLock<String>>) -> Self {
+        self.0.decode_error = Some(decode_error);
         self
     }
 
     /// Tells the call that has received this error why its fields can't be read.
-    pub(crate) fn complain(&self, text: String) {
-        if let Some(complaint) = &self.0.complaint {
-            complaint.get_or_init(|| text);
+    pub(crate) fn report_decode_error(&self, text: String) {
+        if let Some(decode_error) = &self.0.decode_error {
+            decode_error.get_or_init(|| text);
         }
     }
 
@@ -529,6 +529,6 @@ impl<'de> Deserialize<'de> for Error {
         fields.remove("in_reply_to");
         // With the feature `preserve_order` of `serde_json`, `remove` changes the order.
         fields.sort_keys();
-        Ok(Self(Box::new(Inner { code, text, fields, source: None, complaint: None, origin: None })))
+        Ok(Self(Box::new(Inner { code, text, fields, source: None, decode_error: None, origin: None })))
     }
 }

@@ -62,7 +62,7 @@ impl AnyEngine {
             ));
         }
 
-        let has_room = round < MAX_ROUNDS_OF_TIMERS && !self.runtime().is_step_full();
-        has_room || immediate.is_callback && !self.has_endless_callbacks
+        let has_capacity = round < MAX_ROUNDS_OF_TIMERS && !self.runtime().is_step_full();
+        has_capacity || immediate.is_callback && !self.has_endless_callbacks
     }
 }

@@ -44,8 +44,8 @@ impl AnyEngine {
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
 
-        let conversion = match persistence::check_data(self) {
-            Ok(conversion) => conversion,
+        let plan = match persistence::check_data(self) {
+            Ok(plan) => plan,
             Err(error) => {
                 ctx.send_error(&error);
                 return self.stop(Err(error));
@@ -54,7 +54,7 @@ impl AnyEngine {
 
         let shared = Rc::clone(&self.shared);
         let state =
-            self.run_hook("init", "handling `init`", |_| persistence::start(&shared, &ctx, node, conversion));
+            self.run_hook("init", "handling `init`", |_| persistence::start(&shared, &ctx, node, plan));
         self.phase = Phase::Initializing { state, ctx };
         self.finish_init();
     }

@@ -16,7 +16,7 @@ pub(crate) struct Backlog {
 
 impl Backlog {
     /// Returns whether one more message of this length may wait.
-    pub(crate) fn has_room(&self, bytes: usize) -> bool {
+    pub(crate) fn has_capacity(&self, bytes: usize) -> bool {
         self.messages.get() < MAX_WAITING_MESSAGES && self.bytes.get() + bytes <= MAX_LINE_BYTES
     }
 

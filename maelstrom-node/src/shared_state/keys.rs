@@ -132,7 +132,7 @@ impl Keys {
 
     fn wait(&self, running: &mut Running, retry: Attempt) -> Result<()> {
         // Not error 11, which would say that the request takes no effect.
-        if running.retries.len() == MAX_RETRIES_PER_KEY || !self.retries.has_room(retry.sender.len()) {
+        if running.retries.len() == MAX_RETRIES_PER_KEY || !self.retries.has_capacity(retry.sender.len()) {
             return Err(Error::timeout("the first attempt still runs, and too many retries wait"));
         }
 
@@ -241,7 +241,7 @@ impl Runtime {
             Found::Nothing { earlier } => {
                 let request = Request { digest, is_retained: ledger.retains(key) };
 
-                ledger.make_room(self.storage(), request).inspect_err(|error| {
+                ledger.ensure_capacity(self.storage(), request).inspect_err(|error| {
                     self.report_refused(KEYED, &attempt.sender, error.text());
                 })?;
                 return Ok(Admission::First(Claim::new(self, name, request, earlier)));

@@ -199,8 +199,8 @@ impl Runtime {
         while let Some((receiver, batch, pause)) = outbox.take_ready() {
             self.send_reserved(&receiver, &batch);
 
-            let patience = self.begin_round_trip(&receiver, &batch);
-            self.set_timeout(receiver, pause.max(patience) + self.send_delay());
+            let ack_timeout = self.begin_round_trip(&receiver, &batch);
+            self.set_timeout(receiver, pause.max(ack_timeout) + self.send_delay());
         }
     }
 

@@ -46,7 +46,7 @@ pub struct KeptCopy {
 }
 
 /// What goes into a copy.
-pub(crate) struct Unconverted {
+pub(crate) struct UnmigratedData {
     pub(crate) node: String,
     pub(crate) data: Snapshot,
     /// The content of [`COPIED_CLUSTER`].
@@ -73,7 +73,7 @@ pub(crate) fn remove_draft(directory: &Path) {
     fs::remove_dir_all(directory.join(DRAFT)).ok();
 }
 
-impl Unconverted {
+impl UnmigratedData {
     /// Returns the name of a durable copy with this data. The caller has locked the directory.
     pub(crate) fn keep_in(&self, directory: &Path) -> Result<String> {
         self.find_or_add(directory).map_err(|error| {

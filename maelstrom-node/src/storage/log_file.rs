@@ -76,7 +76,7 @@ impl<F: DataFile> LogFile<F> {
     }
 
     /// Adds unused space if a small batch needs it. Without that space, as on a full disk, the batch is appended.
-    pub(super) fn make_room(&mut self, batch: &str, growth: Growth) -> io::Result<()> {
+    pub(super) fn preallocate(&mut self, batch: &str, growth: Growth) -> io::Result<()> {
         let fits = self.unused >= (batch.len() + MAX_PREFIX_LEN) as u64;
         if fits || batch.len() > growth.max_batch_bytes || self.length < self.next_growth {
             return Ok(());

@@ -319,10 +319,10 @@ fn extend_line(file: &mut impl BufRead, line: &mut Vec<u8>, length: usize) -> io
 fn check_memory(batch_len: usize) -> io::Result<()> {
     const SPARE_BYTES: usize = 16 << 20;
 
-    let mut room = Vec::<u8>::new();
-    room.try_reserve_exact(batch_len + SPARE_BYTES)?;
+    let mut allocation = Vec::<u8>::new();
+    allocation.try_reserve_exact(batch_len + SPARE_BYTES)?;
     // An unused allocation would be optimised away.
-    black_box(&room);
+    black_box(&allocation);
     Ok(())
 }
 

@@ -189,7 +189,7 @@ impl<D: Directory> WriteAheadLog<D> {
         // Before a compaction, which must not change the data.
         let began = Instant::now();
         let (start, text) = (file.length, batch.to_string());
-        file.make_room(&text, self.limits.growth).map_err(|error| {
+        file.preallocate(&text, self.limits.growth).map_err(|error| {
             self.discard_copy();
             self.error("writing", FILE, error)
         })?;

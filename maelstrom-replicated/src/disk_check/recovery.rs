@@ -40,7 +40,7 @@ pub(crate) struct Recovery {
     /// When it will do without them, if it can.
     pub(crate) deadline: Option<Duration>,
     /// The silent witnesses that it does without.
-    pub(crate) excused: Vec<NodeId>,
+    pub(crate) skipped_witnesses: Vec<NodeId>,
 }
 
 struct Answer {
@@ -126,10 +126,10 @@ impl Recovery {
             self.deadline = Some(*self.waiting_since.get_or_insert(now) + wait);
         }
 
-        self.excused.clear();
+        self.skipped_witnesses.clear();
         if self.deadline.take_if(|deadline| *deadline <= now).is_some() {
             witnesses.retain(|name| !silent.contains(name));
-            self.excused = silent;
+            self.skipped_witnesses = silent;
         }
 
         let is_awaited = |name: &&NodeId| {

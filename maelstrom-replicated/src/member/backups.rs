@@ -67,7 +67,7 @@ impl Member {
             extent,
         };
 
-        self.make_room_for_backup();
+        self.evict_backup_if_full();
         let backup =
             Backup { id: begun.backup, chunks, last_use: self.node.now(), is_fetched: begun.chunks == 0 };
         self.backups.borrow_mut().push(backup);
@@ -75,7 +75,7 @@ impl Member {
     }
 
     /// If too many are under way, the latest gives way, and its operator begins again. So the earlier ones always end.
-    fn make_room_for_backup(&self) {
+    fn evict_backup_if_full(&self) {
         self.drop_backups(|backup| backup.is_fetched);
 
         let latest = self.backups.borrow().get(MAX_BACKUPS - 1).map(|backup| backup.id);

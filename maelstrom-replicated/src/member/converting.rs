@@ -24,7 +24,7 @@ use crate::{
 };
 
 #[derive(Clone, Copy, PartialEq)]
-enum Standing {
+enum VoterStatus {
     Upgraded,
     Stopped,
     Silent,
@@ -87,8 +87,8 @@ impl Member {
             }
 
             let began = *confirmed_since.get_or_insert(asked);
-            let standing = |peer: Peer| (self.standing_of(peer.id, began), peer);
-            let voters: Vec<_> = self.other_voters().into_iter().map(standing).collect();
+            let status = |peer: Peer| (self.voter_status(peer.id, began), peer);
+            let voters: Vec<_> = self.other_voters().into_iter().map(status).collect();
             if self.would_convert() && self.may_convert(&voters) {
                 return self.log_conversion(&voters);
             }
@@ -118,10 +118,10 @@ impl Member {
     }
 
     /// This leader has kept its majority since `began`.
-    fn standing_of(&self, voter: MemberId, began: Duration) -> Standing {
+    fn voter_status(&self, voter: MemberId, began: Duration) -> VoterStatus {
         let known = self.known(voter);
         if known.as_ref().is_some_and(|known| known.program.is_stopping) {
-            return Standing::Stopped;
+            return VoterStatus::Stopped;
         }
 
         let is_fresh = |known: &Known| {
@@ -131,45 +131,45 @@ impl Member {
 
         if let Some(answer) = &answer {
             if !self.succession().is_older(&answer.program) {
-                return Standing::Upgraded;
+                return VoterStatus::Upgraded;
             }
             // That voter has itself waited for as long as a silence has to last.
             if answer.measured_since(began).is_some_and(|measured| measured.commit_time.is_none()) {
-                return Standing::UnableToLead;
+                return VoterStatus::UnableToLead;
             }
         }
 
         let unable_for = self.unable_for.borrow().get(&voter).copied().unwrap_or_default();
         match answer {
-            _ if unable_for < self.silence_timeout() => Standing::Awaited,
-            Some(_) => Standing::UnableToLead,
-            None => Standing::Silent,
+            _ if unable_for < self.silence_timeout() => VoterStatus::Awaited,
+            Some(_) => VoterStatus::UnableToLead,
+            None => VoterStatus::Silent,
         }
     }
 
-    fn may_convert(&self, others: &[(Standing, Peer)]) -> bool {
+    fn may_convert(&self, others: &[(VoterStatus, Peer)]) -> bool {
         let is_upgraded = |id: &MemberId| {
             *id == self.link.id
-                || others.iter().any(|(standing, peer)| peer.id == *id && *standing == Standing::Upgraded)
+                || others.iter().any(|(status, peer)| peer.id == *id && *status == VoterStatus::Upgraded)
         };
 
-        others.iter().all(|(standing, _)| *standing != Standing::Awaited)
+        others.iter().all(|(status, _)| *status != VoterStatus::Awaited)
             && self.raft.members().voters.iter().all(|voters| majority_passes(voters, is_upgraded))
     }
 
-    fn log_conversion(&self, others: &[(Standing, Peer)]) {
+    fn log_conversion(&self, others: &[(VoterStatus, Peer)]) {
         let is_new_service = self.replica.header().begun.is_none() && !self.replica.header().is_loaded;
         if is_new_service {
             return;
         }
 
-        let describe = |(standing, Peer { name, .. }): &(Standing, Peer)| match standing {
-            Standing::Stopped => Some(format!("{name} has stopped")),
-            Standing::Silent => Some(format!("{name} has been silent for {:?}", self.silence_timeout())),
-            Standing::UnableToLead => {
+        let describe = |(status, Peer { name, .. }): &(VoterStatus, Peer)| match status {
+            VoterStatus::Stopped => Some(format!("{name} has stopped")),
+            VoterStatus::Silent => Some(format!("{name} has been silent for {:?}", self.silence_timeout())),
+            VoterStatus::UnableToLead => {
                 Some(format!("{name} can't start the service, or reaches too few members"))
             }
-            Standing::Upgraded | Standing::Awaited => None,
+            VoterStatus::Upgraded | VoterStatus::Awaited => None,
         };
         let absent: Vec<String> = others.iter().filter_map(describe).collect();
         let cause = if absent.is_empty() { "all members are upgraded" } else { &absent.join("; ") };

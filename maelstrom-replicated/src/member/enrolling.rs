@@ -38,8 +38,8 @@ use crate::{
     format::{Cluster, MemberId},
     link::{Link, random_id},
     timing::{
-        CATCH_UP_TIME, COMPLAINT_INTERVAL, ELECTION_TIME, FOUNDER_TIMEOUT, POLL_INTERVAL, PROBE_INTERVAL,
-        RPC_TIMEOUT, SOLE_FOUNDER_WAIT,
+        CATCH_UP_TIME, ELECTION_TIME, FOUNDER_TIMEOUT, POLL_INTERVAL, PROBE_INTERVAL, RPC_TIMEOUT,
+        SOLE_FOUNDER_WAIT, WARNING_INTERVAL,
     },
     wire::Hello,
 };
@@ -56,7 +56,7 @@ pub(super) struct Contacts {
     pub(super) applicants: BTreeMap<NodeId, MemberId>,
     /// The latest reply of each node, and when it has arrived.
     hellos: BTreeMap<NodeId, (Hello, Duration)>,
-    last_complaints: BTreeMap<NodeId, Duration>,
+    last_warnings: BTreeMap<NodeId, Duration>,
 }
 
 impl Contacts {
@@ -78,7 +78,7 @@ impl Contacts {
             others,
             applicants: BTreeMap::new(),
             hellos: BTreeMap::new(),
-            last_complaints: BTreeMap::new(),
+            last_warnings: BTreeMap::new(),
         })
     }
 
@@ -181,7 +181,7 @@ impl Member {
     pub(super) fn meet(&self, name: &NodeId, hello: &Hello) {
         let Some(cluster) = &hello.cluster else { return };
         if name.role() != self.node.id().role() || !self.link.adopt(cluster) {
-            return self.complain_of(name, "its data belongs to another cluster");
+            return self.warn_about(name, "its data belongs to another cluster");
         }
 
         let mut contacts = self.contacts.borrow_mut();
@@ -208,12 +208,12 @@ impl Member {
         select(greeted, self.node.sleep(RPC_TIMEOUT)).await;
     }
 
-    pub(super) fn complain_of(&self, name: &NodeId, reason: &str) {
+    pub(super) fn warn_about(&self, name: &NodeId, reason: &str) {
         let now = self.node.now();
-        let complaints = &mut self.contacts.borrow_mut().last_complaints;
+        let warnings = &mut self.contacts.borrow_mut().last_warnings;
 
-        if complaints.get(name).is_none_or(|last| *last + COMPLAINT_INTERVAL < now) {
-            complaints.insert(name.clone(), now);
+        if warnings.get(name).is_none_or(|last| *last + WARNING_INTERVAL < now) {
+            warnings.insert(name.clone(), now);
             self.node.log(format_args!("can't form a cluster with {name}: {reason}"));
         }
     }
@@ -248,7 +248,7 @@ impl Member {
         let obstacles = self.obstacles(hellos);
         if self.node.now() > CATCH_UP_TIME {
             for (name, obstacle) in &obstacles {
-                self.complain_of(name, &format!("it {obstacle}"));
+                self.warn_about(name, &format!("it {obstacle}"));
             }
         }
         obstacles.is_empty() && self.is_first_founder()

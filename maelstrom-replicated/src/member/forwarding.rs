@@ -100,7 +100,7 @@ impl Member {
 
         let request = payload(&message.body.payload);
         let mut pending = self.pending.borrow_mut();
-        self.make_room(&mut pending, request.get().len())?;
+        self.ensure_capacity(&mut pending, request.get().len())?;
 
         let client = Client {
             name: message.src.clone(),
@@ -201,7 +201,7 @@ impl Member {
         }
     }
 
-    fn make_room(&self, pending: &mut PendingRequests, bytes: usize) -> Result<()> {
+    fn ensure_capacity(&self, pending: &mut PendingRequests, bytes: usize) -> Result<()> {
         let limits = &self.replica.limits;
 
         while pending.is_full(limits)

@@ -37,7 +37,7 @@ struct Successor {
 
 impl Member {
     /// Runs for as long as this member leads.
-    pub(super) async fn tend_leadership(self: &Rc<Self>) {
+    pub(super) async fn manage_leadership(self: &Rc<Self>) {
         loop {
             if let Some(reason) = self.reason_to_hand_over() {
                 let search = pin!(self.choose_successor(reason));

@@ -34,7 +34,7 @@ impl Member {
             self.raft.led_term_leaves(None).await;
             let term = self.raft.led_term();
 
-            let duties = join3(self.run_service(), self.tend_roster(), self.tend_leadership());
+            let duties = join3(self.run_service(), self.manage_roster(), self.manage_leadership());
             select(pin!(self.raft.led_term_leaves(term)), pin!(duties)).await;
 
             self.instance.take();

@@ -63,7 +63,7 @@ impl Member {
         report.filter(|report| report.revision >= MIN_REVISION).ok_or_else(|| {
             let too_old = TooOld::new(format_args!("its protocol has a revision below {MIN_REVISION}"));
 
-            self.complain_of(sender, &format!("it {too_old}"));
+            self.warn_about(sender, &format!("it {too_old}"));
             too_old.of(sender)
         })
     }

@@ -212,7 +212,7 @@ impl Member {
 
     /// Logs and returns an error that only an operator can fix.
     fn refusal(&self, message: &RawMessage<'_>, reason: &str) -> Error {
-        self.complain_of(&message.src, reason);
+        self.warn_about(&message.src, reason);
         Error::abort(format_args!("{} is refused: {reason}", message.src))
     }
 

@@ -221,7 +221,7 @@ impl Member {
     }
 
     fn log_end_of(&self, recovery: &Recovery) {
-        for name in &recovery.excused {
+        for name in &recovery.skipped_witnesses {
             self.node.log(format_args!(
                 "{name} does not answer, so this member goes on without its word that this disk is up to date"
             ));

@@ -31,7 +31,7 @@ struct Watch {
 }
 
 impl Member {
-    pub(super) async fn tend_roster(&self) {
+    pub(super) async fn manage_roster(&self) {
         let mut watch = Watch::default();
 
         loop {

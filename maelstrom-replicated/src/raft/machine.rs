@@ -24,7 +24,7 @@ pub(super) struct Machine {
 }
 
 /// The content of a snapshot.
-pub(super) enum Image {
+pub(super) enum SnapshotContent {
     /// Whatever this replica has when it is needed. openraft asks for a snapshot at each attempt to reach a member that is down,
     /// so nothing is copied before then. A later state serves as well, since it is committed too.
     Of(Rc<Replica>),
@@ -43,13 +43,13 @@ impl Machine {
         (&*self.replica.header()).convert()
     }
 
-    fn with_image(&self, meta: SnapshotMetaOf<Types>) -> SnapshotOf<Types, Image> {
-        Snapshot { meta, snapshot: Image::Of(Rc::clone(&self.replica)) }
+    fn with_content(&self, meta: SnapshotMetaOf<Types>) -> SnapshotOf<Types, SnapshotContent> {
+        Snapshot { meta, snapshot: SnapshotContent::Of(Rc::clone(&self.replica)) }
     }
 
-    fn install(&self, image: Image) -> Result<()> {
-        match image {
-            Image::Received { header, data } => {
+    fn install(&self, content: SnapshotContent) -> Result<()> {
+        match content {
+            SnapshotContent::Received { header, data } => {
                 // The entries that were applied since the snapshot's arrival can be the first to differ.
                 if self.replica.contradicts(&header) {
                     self.replica.mark_diverged()?;
@@ -58,7 +58,7 @@ impl Machine {
 
                 self.replica.install(*header, data)
             }
-            Image::Of(other) => {
+            SnapshotContent::Of(other) => {
                 let data = self.replica.stage()?;
 
                 self.replica.add_to(&data, other.data().to_batch());
@@ -69,7 +69,7 @@ impl Machine {
 }
 
 impl RaftStateMachine<Types> for Machine {
-    type SnapshotData = Image;
+    type SnapshotData = SnapshotContent;
     type SnapshotBuilder = Self;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogIdOf<Types>>, StoredMembershipOf<Types>)> {
@@ -95,23 +95,27 @@ impl RaftStateMachine<Types> for Machine {
         self.clone()
     }
 
-    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<Types>, image: Image) -> io::Result<()> {
+    async fn install_snapshot(
+        &mut self,
+        meta: &SnapshotMetaOf<Types>,
+        content: SnapshotContent,
+    ) -> io::Result<()> {
         self.snapshot.replace(Some(meta.clone()));
-        self.install(image).map_err(io::Error::other)
+        self.install(content).map_err(io::Error::other)
     }
 
-    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<Types, Image>>> {
-        Ok(self.snapshot.borrow().clone().map(|meta| self.with_image(meta)))
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<Types, SnapshotContent>>> {
+        Ok(self.snapshot.borrow().clone().map(|meta| self.with_content(meta)))
     }
 }
 
 impl RaftSnapshotBuilder<Types> for Machine {
-    type SnapshotData = Image;
+    type SnapshotData = SnapshotContent;
 
-    async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Types, Image>> {
+    async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Types, SnapshotContent>> {
         self.replica.store().map_err(io::Error::other)?;
         self.snapshot.replace(Some(self.applied()));
 
-        Ok(self.with_image(self.applied()))
+        Ok(self.with_content(self.applied()))
     }
 }

@@ -28,7 +28,7 @@ use self::{
     conversions::Convert,
     error::RaftFailure,
     log::Log,
-    machine::{Image, Machine},
+    machine::{Machine, SnapshotContent},
     network::Network,
 };
 use crate::{
@@ -251,7 +251,7 @@ impl Consensus {
     ) -> Result<Vote> {
         let snapshot = Snapshot {
             meta: (&header).convert(),
-            snapshot: Image::Received { header: Box::new(header), data },
+            snapshot: SnapshotContent::Received { header: Box::new(header), data },
         };
         Ok(ask(self.0.install_full_snapshot(vote.into(), snapshot)).await?.vote.into())
     }

@@ -21,7 +21,7 @@ use openraft::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{Types, machine::Image};
+use super::{Types, machine::SnapshotContent};
 use crate::{
     disk_check::{DiskCheck, require},
     format::{Entry, LogId, Marks, MemberId, Vote, to_raw},
@@ -208,7 +208,7 @@ impl Connection {
 
 // The options suggest the interval of heartbeats as the timeout, which a link of 30 ms would miss.
 impl RaftNetworkV2<Types> for Connection {
-    type SnapshotData = Image;
+    type SnapshotData = SnapshotContent;
 
     async fn append_entries(
         &mut self,
@@ -278,7 +278,7 @@ impl RaftNetworkV2<Types> for Connection {
     async fn full_snapshot(
         &mut self,
         vote: VoteOf<Types>,
-        _: SnapshotOf<Types, Image>,
+        _: SnapshotOf<Types, SnapshotContent>,
         cancelled: impl Future<Output = ReplicationClosed>,
         _: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {

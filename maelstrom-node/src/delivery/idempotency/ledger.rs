@@ -158,11 +158,11 @@ impl Ledger {
     }
 
     /// Makes room for a new key, or refuses it.
-    pub(crate) fn make_room(&self, storage: Storage<'_>, request: Request) -> Result<()> {
+    pub(crate) fn ensure_capacity(&self, storage: Storage<'_>, request: Request) -> Result<()> {
         let (recent, retained) = (self.recent(storage), self.retained(storage));
-        recent.make_room(*self.live_periods().start())?;
+        recent.ensure_capacity(*self.live_periods().start())?;
         if self.retention.borrow().is_in_use {
-            retained.make_room(self.retention.borrow().second())?;
+            retained.ensure_capacity(self.retention.borrow().second())?;
         }
 
         let remedy = if request.is_retained && retained.is_full() {

@@ -107,7 +107,7 @@ impl Table<'_> {
     }
 
     /// Tries to make room for a new key, at the expense of the keys before `first_live` and then of large replies.
-    pub(super) fn make_room(&self, first_live: u64) -> Result<()> {
+    pub(super) fn ensure_capacity(&self, first_live: u64) -> Result<()> {
         let mut removed = 0;
         while (removed < REMOVALS_PER_KEY || self.is_full()) && self.remove_expired(first_live) {
             removed += 1;
@@ -123,9 +123,9 @@ impl Table<'_> {
     /// Stores a reply, or that it was too large. Without one, stores that the handler has begun. Returns the place of the entry.
     pub(super) fn put(&self, number: u64, key: &str, request: Digest, reply: Option<RawJson<'_>>) -> String {
         let Limits { bytes, spare_bytes, reply_bytes, .. } = self.limits;
-        let room = (bytes + spare_bytes).saturating_sub(self.entries.snapshot().size());
+        let free_bytes = (bytes + spare_bytes).saturating_sub(self.entries.snapshot().size());
         let outcome = match reply {
-            Some(reply) if reply.get().len() <= reply_bytes.min(room) => reply,
+            Some(reply) if reply.get().len() <= reply_bytes.min(free_bytes) => reply,
             Some(_) => constant(TOO_LARGE),
             None => constant(BEGUN),
         };

@@ -53,13 +53,13 @@ pub(crate) struct Admission<'m> {
     /// To send.
     pub(crate) acknowledgement: Cursor,
     /// To log.
-    pub(crate) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<StreamAnomaly>,
 }
 
 /// A possible gap or duplicate in a stream, which the receiver logs. It handles the batch anyway, since the
 /// sender knows no more than it does.
 #[derive(Clone, Copy)]
-pub(crate) enum Doubt {
+pub(crate) enum StreamAnomaly {
     /// The receiver has no record of the messages just before this number.
     Gap { before: u64 },
     /// Like `Gap`, and the stream may also be one that the receiver has handled before and forgotten.
@@ -205,17 +205,18 @@ impl Inbox {
 
         // The oldest streams are forgotten first, so one that follows a known stream is taken to be new.
         if has_forgotten && before.is_none() {
-            admission.doubt = Some(Doubt::Forgotten { first });
+            admission.doubt = Some(StreamAnomaly::Forgotten { first });
         }
         Ok(admission)
     }
 
     /// Adds the cursor of a replaced stream to its sender's log. Without room, the oldest one is forgotten.
     fn remember(&mut self, log: Storage<'_>, cursor: Cursor, is_member: bool) -> Result<()> {
-        let has_room = entry_count(log) < MAX_REPLACED && (is_member || self.replaced < MAX_REPLACED_OF_ALL);
+        let has_capacity =
+            entry_count(log) < MAX_REPLACED && (is_member || self.replaced < MAX_REPLACED_OF_ALL);
         log.append(&cursor.to_stored())?;
 
-        if has_room {
+        if has_capacity {
             self.replaced += 1;
         } else {
             log.drop_prefix(log.first_index() + 1);
@@ -248,7 +249,7 @@ impl Admission<'_> {
     }
 }
 
-impl fmt::Display for Doubt {
+impl fmt::Display for StreamAnomaly {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Gap { before } => write!(
@@ -280,7 +281,7 @@ fn pass<'m>(storage: Storage<'_>, sender: &NodeId, batch: Batch<'m>, next: u64) 
     let acknowledgement = Cursor { stream: batch.stream, next: next.max(batch.end()) };
     storage.part(CURSORS).put(sender, &acknowledgement.to_stored())?;
 
-    let doubt = (next < batch.first).then_some(Doubt::Gap { before: batch.first });
+    let doubt = (next < batch.first).then_some(StreamAnomaly::Gap { before: batch.first });
     let handled = usize::try_from(next.saturating_sub(batch.first)).unwrap_or(usize::MAX);
     let messages = batch.messages.into_iter().skip(handled).collect();
     Ok(Admission { messages, acknowledgement, doubt })

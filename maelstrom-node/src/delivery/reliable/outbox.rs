@@ -85,7 +85,7 @@ impl Outbox {
 
     /// Queues the body of a message for all receivers, or for none.
     pub(crate) fn push(&mut self, storage: Storage<'_>, to: &[NodeId], message: &OwnedJson) -> Result<()> {
-        self.check_room(to, message.get().len())?;
+        self.check_capacity(to, message.get().len())?;
 
         for receiver in to {
             if !self.waits_for(receiver) {
@@ -195,7 +195,7 @@ impl Outbox {
         }
     }
 
-    fn check_room(&self, to: &[NodeId], bytes: usize) -> Result<()> {
+    fn check_capacity(&self, to: &[NodeId], bytes: usize) -> Result<()> {
         if bytes > MAX_MESSAGE_BYTES {
             return Err(Error::abort(format_args!(
                 "a reliable message has {bytes} bytes; the limit is {MAX_MESSAGE_BYTES}: send it in pieces"

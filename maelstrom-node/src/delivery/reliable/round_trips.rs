@@ -10,7 +10,7 @@ use super::{
 /// The number of batches that are remembered.
 const WINDOW: usize = 8;
 /// The longest time that the loss of one batch can cost.
-const MAX_PATIENCE: Duration = Duration::from_secs(8);
+const MAX_ACK_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The latest batches to one receiver, and how long their acknowledgements took.
 ///
@@ -19,12 +19,12 @@ const MAX_PATIENCE: Duration = Duration::from_secs(8);
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrips {
     stream: u64,
-    flights: VecDeque<Flight>,
+    sent_batches: VecDeque<SentBatch>,
 }
 
 /// The last copy of a batch.
 #[derive(Debug)]
-struct Flight {
+struct SentBatch {
     first: u64,
     /// The cursors that can answer it. The receiver may have got more from an earlier batch.
     answers: RangeInclusive<u64>,
@@ -39,36 +39,39 @@ impl RoundTrips {
             *self = Self { stream: batch.stream, ..Self::default() };
         }
 
-        let previous = self.flights.back();
-        let sent_until = previous.map_or(0, |flight| *flight.answers.end()).max(batch.end());
-        let is_copy =
-            previous.is_some_and(|flight| flight.first == batch.first && flight.round_trip.is_none());
+        let previous = self.sent_batches.back();
+        let sent_until = previous.map_or(0, |sent| *sent.answers.end()).max(batch.end());
+        let is_copy = previous.is_some_and(|sent| sent.first == batch.first && sent.round_trip.is_none());
 
         if is_copy {
-            self.flights.pop_back();
-        } else if self.flights.len() == WINDOW {
-            self.flights.pop_front();
+            self.sent_batches.pop_back();
+        } else if self.sent_batches.len() == WINDOW {
+            self.sent_batches.pop_front();
         }
 
         let answers = batch.end()..=sent_until;
-        self.flights.push_back(Flight { first: batch.first, answers, left_at: now, round_trip: None });
+        self.sent_batches.push_back(SentBatch {
+            first: batch.first,
+            answers,
+            left_at: now,
+            round_trip: None,
+        });
 
         // The end of a partition is noticed as soon on a slow link as on a fast one.
-        self.patience().min(if is_copy { SUSPECTED_PAUSE } else { MAX_PATIENCE })
+        self.ack_timeout().min(if is_copy { SUSPECTED_PAUSE } else { MAX_ACK_TIMEOUT })
     }
 
     /// Notes an acknowledgement, which may be late or a duplicate.
     pub(crate) fn answer(&mut self, cursor: Cursor, now: Duration) {
         if cursor.stream == self.stream
-            && let Some(flight) =
-                self.flights.iter_mut().rfind(|flight| flight.answers.contains(&cursor.next))
+            && let Some(sent) = self.sent_batches.iter_mut().rfind(|sent| sent.answers.contains(&cursor.next))
         {
-            flight.round_trip = Some(now.saturating_sub(flight.left_at));
+            sent.round_trip = Some(now.saturating_sub(sent.left_at));
         }
     }
 
-    fn patience(&self) -> Duration {
-        let mut times: Vec<Duration> = self.flights.iter().filter_map(|flight| flight.round_trip).collect();
+    fn ack_timeout(&self) -> Duration {
+        let mut times: Vec<Duration> = self.sent_batches.iter().filter_map(|sent| sent.round_trip).collect();
         times.sort_unstable();
 
         // One late answer, as after a pause of this node, says little about the link.

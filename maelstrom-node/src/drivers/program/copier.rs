@@ -17,7 +17,7 @@ use crate::{
     shared_state::Runtime,
     storage::{
         Batch, Snapshot,
-        kept_copies::{CopyOutcome, Unconverted},
+        kept_copies::{CopyOutcome, UnmigratedData},
     },
 };
 
@@ -42,7 +42,7 @@ impl Copier {
             |data: &mut Snapshot| !batch.is_empty() && needs_conversion(data, &versions_set_by(batch));
         let Some(data) = self.unconverted.take_if(is_converted) else { return Ok(()) };
 
-        let unconverted = Unconverted { node: runtime.identity().id.to_string(), data, cluster: None };
+        let unconverted = UnmigratedData { node: runtime.identity().id.to_string(), data, cluster: None };
         let kept = unconverted.keep_in(&self.directory);
         let name =
             kept.map_err(|error| error.context("the data is unchanged, since its conversion needs a copy"))?;

@@ -6,7 +6,7 @@ use crate::{
     engine::any_engine::AnyEngine,
     storage::{
         Snapshot,
-        kept_copies::{CopyOutcome, Unconverted},
+        kept_copies::{CopyOutcome, UnmigratedData},
     },
 };
 
@@ -19,7 +19,7 @@ pub fn keep_copy(ctx: &Outer, data: Snapshot, cluster: String) -> CopyOutcome {
         return CopyOutcome::new(Ok(()).into());
     }
 
-    let unconverted = Unconverted { node: ctx.id().to_string(), data, cluster: Some(cluster) };
+    let unconverted = UnmigratedData { node: ctx.id().to_string(), data, cluster: Some(cluster) };
     let outcome = CopyOutcome::default();
 
     store.wanted_copy.set(Some((unconverted, CopyOutcome::clone(&outcome))));

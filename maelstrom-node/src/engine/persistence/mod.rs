@@ -40,7 +40,7 @@ use crate::{
         context::{AnyContext, Shared},
         durable::{
             DueTimer, FoundFields, WallClockScope, Watch, complete_indexes, release_start,
-            version::Conversion,
+            version::MigrationPlan,
         },
         part::{self, KeptParts, Messages, Started},
     },
@@ -220,7 +220,7 @@ pub(super) fn timer_deadline(engine: &AnyEngine) -> Option<Duration> {
 // The start and the end of a node.
 
 /// Fails unless this node can run on the stored data.
-pub(super) fn check_data(engine: &AnyEngine) -> Result<Conversion> {
+pub(super) fn check_data(engine: &AnyEngine) -> Result<MigrationPlan> {
     let runtime = engine.runtime();
 
     if let Some(owner) = &engine.persistence.owner {
@@ -229,7 +229,7 @@ pub(super) fn check_data(engine: &AnyEngine) -> Result<Conversion> {
     hosting::wrapper::refuse_replicated_data(engine, engine.messages)?;
     runtime.restore_links()?;
 
-    Conversion::plan(&runtime.store, engine.messages)
+    MigrationPlan::plan(&runtime.store, engine.messages)
 }
 
 /// Migrates older data, runs `#[init]`, loads the durable fields, and starts the recurring timers.
@@ -237,15 +237,15 @@ pub(super) fn start(
     shared: &Shared,
     ctx: &AnyContext,
     node: UnstartedNode,
-    conversion: Conversion,
+    migration_plan: MigrationPlan,
 ) -> BoxFuture<Result<Box<dyn AnyNode>>> {
     let (messages, runtime, whole) = (node.messages, Rc::clone(&shared.runtime), Rc::clone(&shared.whole));
     let begun = FoundFields::read(&runtime, messages).and_then(|found| {
-        let new_version = conversion.new_version().max(resume_unfinished_start(&runtime.store)?);
+        let new_version = migration_plan.new_version().max(resume_unfinished_start(&runtime.store)?);
         let is_held = new_version.is_some() || found.may_be_refused(messages, &runtime.store);
 
         runtime.store.raises_version.set(new_version.is_some());
-        conversion.run(&runtime.store)?;
+        migration_plan.run(&runtime.store)?;
         if is_held {
             runtime.held_start.begin(&runtime.store, new_version);
         }

@@ -317,7 +317,7 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
         })
     }
 
-    fn rehearse(&self, delta: T::Delta) {
+    fn check_write(&self, delta: T::Delta) {
         if let Ok(delta) = Delta::checked(&delta) {
             self.refuse_erasure(&delta);
         }

@@ -63,7 +63,7 @@ impl CatchUp {
 
     /// Whether further peers may show up soon.
     pub(crate) fn expects_peers(&self, search: &Search) -> bool {
-        self.listening_rounds > 0 || search.is_promising()
+        self.listening_rounds > 0 || search.is_first_pass()
     }
 
     pub(crate) fn next_round(&mut self) {

@@ -31,7 +31,7 @@ use crate::gossip::{
     field::options::Options,
     link::{Link, Status, piece::Packer},
     merge::delta::Delta,
-    routing::{detours::Search, recall::Recall, roster::Roster},
+    routing::{detours::Search, forgotten_probes::ForgottenProbes, roster::Roster},
     state::{OnChange, State, log::Position, replicated::Replicated},
     wire::{
         Answer, Batch, Content, Number, Packet, PlaceInGroup, Question, Receipt, Reports,
@@ -72,7 +72,7 @@ pub(crate) struct Memory {
     pub(crate) search: Search,
     pub(crate) waiters: Waiters,
     pub(crate) catch_up: CatchUp,
-    pub(crate) recall: Recall,
+    pub(crate) forgotten_probes: ForgottenProbes,
     pub(crate) packer: Packer,
     pub(crate) chosen_peers: Option<Vec<NodeId>>,
     /// `None` until the node shuts down.
@@ -101,7 +101,7 @@ impl Gossiper {
             links: BTreeMap::new(),
             search: Search::default(),
             waiters: Waiters::default(),
-            recall: Recall::default(),
+            forgotten_probes: ForgottenProbes::default(),
             packer: Packer::new(options.message_bytes),
             chosen_peers: ctx.storage().get(CHOSEN_PEERS)?.filter(|_| options.peers == Peers::Topology),
             stopping: None,
@@ -116,11 +116,11 @@ impl Gossiper {
         let mut gossiper = Self { memory, options };
         gossiper.choose_links(ctx);
 
-        let Memory { roster, links, catch_up, recall, .. } = &mut gossiper.memory;
+        let Memory { roster, links, catch_up, forgotten_probes, .. } = &mut gossiper.memory;
         if roster.starts_alone() || links.is_empty() {
             catch_up.listen();
         }
-        recall.request();
+        forgotten_probes.request();
         gossiper.end_step(ctx);
 
         if let Some(edit) = first_edit {
@@ -215,7 +215,7 @@ impl Gossiper {
     pub(crate) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
         let merged = self.memory.state.write(ctx, delta)?;
         if merged.is_new {
-            self.memory.recall.request();
+            self.memory.forgotten_probes.request();
             self.set_flush(ctx);
             self.send_late_change(ctx);
         }
@@ -304,8 +304,17 @@ impl Gossiper {
 
     /// Wakes the handlers that have waited for this step, and sets the timers that have work.
     fn end_step(&mut self, ctx: &Context<Self>) {
-        let Memory { state, links, search, waiters, catch_up, recall, is_hurry_set, is_round_set, .. } =
-            &mut self.memory;
+        let Memory {
+            state,
+            links,
+            search,
+            waiters,
+            catch_up,
+            forgotten_probes,
+            is_hurry_set,
+            is_round_set,
+            ..
+        } = &mut self.memory;
         catch_up.update(links, search);
         waiters.wake(links, catch_up.is_done());
 
@@ -320,7 +329,8 @@ impl Gossiper {
             return;
         }
 
-        let is_at_rest = catch_up.is_done() && search.is_over() && recall.is_over() && state.is_at_rest();
+        let is_at_rest =
+            catch_up.is_done() && search.is_over() && forgotten_probes.is_over() && state.is_at_rest();
         if !is_at_rest || !links.values().all(Link::is_at_rest) {
             *is_round_set = true;
             ctx.after(self.options.round(), GossiperEvent::Round);

@@ -10,7 +10,7 @@ use crate::gossip::{
         window::{MAX_BATCHES, MAX_FULL_MESSAGES, OVERTAKES_TO_RESEND},
     },
     merge::delta::{Delta, total_bytes},
-    routing::roster::MAX_STRANGERS,
+    routing::roster::MAX_UNCONFIGURED_NODES,
     wire::{Answer, Batch, Content, Packet, PlaceInGroup, Question, Reports, TOO_OLD, header::Header},
 };
 
@@ -35,7 +35,7 @@ impl Gossiper {
             self.choose_links(ctx);
         }
         if has_roster_changed || has_restarted {
-            self.memory.recall.request();
+            self.memory.forgotten_probes.request();
         }
 
         if content.question.is_some() || content.group.is_some_and(|place| place.group.is_independent()) {
@@ -72,7 +72,7 @@ impl Gossiper {
     /// Refuses a new link if there are too many, so that no input takes memory without a limit.
     fn admit(&self, ctx: &Context<Self>) -> Result<()> {
         let links = &self.memory.links;
-        let is_full = links.len() >= ctx.node_ids().len() + MAX_STRANGERS;
+        let is_full = links.len() >= ctx.node_ids().len() + MAX_UNCONFIGURED_NODES;
 
         if is_full && !links.contains_key(ctx.sender()) {
             return Err(Error::temporarily_unavailable(format_args!(
@@ -147,7 +147,7 @@ impl Gossiper {
         let max_bytes = self.options.buffer_bytes.max(MAX_FULL_MESSAGES * self.options.message_bytes);
         self.open_link(ctx.sender()).inbox.trim(max_bytes);
 
-        let Memory { state, links, catch_up, recall, chosen_peers, .. } = &mut self.memory;
+        let Memory { state, links, catch_up, forgotten_probes, chosen_peers, .. } = &mut self.memory;
         if !state.receive(ctx, ready, &Replica::new(ctx.sender(), header.incarnation)) {
             return;
         }
@@ -159,7 +159,7 @@ impl Gossiper {
 
         // In a given topology, the writer may have no link of its own to the forgotten nodes.
         if chosen_peers.is_some() {
-            recall.request();
+            forgotten_probes.request();
         }
         self.set_flush(ctx);
     }

@@ -21,7 +21,7 @@ pub(crate) enum Acks {
 
 /// What the header of one link says about all of them.
 #[derive(Clone, Copy)]
-pub(super) struct Survey {
+pub(super) struct LinkSummary {
     /// The number of peers to which deltas are on their way.
     behind: usize,
     /// The least and the second least that the peers have delivered.
@@ -46,16 +46,16 @@ impl Gossiper {
         let due = self.open_link(ctx.sender()).outbox.window.take_due();
 
         if answer.is_some() || !due.is_empty() {
-            let survey = self.survey();
+            let link_summary = self.link_summary();
             for content in answer.into_iter().chain(due) {
-                self.send(ctx, ctx.sender(), survey, content);
+                self.send(ctx, ctx.sender(), link_summary, content);
             }
         }
     }
 
     /// Returns whether it has sent more than probes and acknowledgements.
     pub(crate) fn send_to_all(&mut self, ctx: &Context<Self>, acks: Acks) -> bool {
-        let survey = self.survey();
+        let link_summary = self.link_summary();
         let mut has_sent_news = false;
 
         for node in &self.linked_nodes() {
@@ -72,7 +72,7 @@ impl Gossiper {
             for content in due {
                 has_sent_news |= !content.reports.is_empty() || content.question.is_some();
                 has_sent_news |= content.batch.as_ref().is_some_and(|batch| !batch.deltas.is_empty());
-                self.send(ctx, node, survey, content);
+                self.send(ctx, node, link_summary, content);
             }
         }
         has_sent_news
@@ -91,7 +91,7 @@ impl Gossiper {
 
     /// Tells the forgotten nodes whose turn it is that they are forgotten. One that still runs then becomes a member again.
     pub(super) fn greet_forgotten(&mut self, ctx: &Context<Self>) {
-        for node in self.memory.recall.next_turn() {
+        for node in self.memory.forgotten_probes.next_turn() {
             if !self.memory.links.get(&node).is_some_and(Link::is_in_use) {
                 self.greet(ctx, &node, self.memory.roster.terms([ctx.id(), &node]));
             }
@@ -119,8 +119,8 @@ impl Gossiper {
     }
 
     /// Sends one message on a link, with all acknowledgements for its receiver.
-    fn send(&mut self, ctx: &Context<Self>, to: &NodeId, survey: Survey, content: Content) {
-        let header = self.header(to, survey);
+    fn send(&mut self, ctx: &Context<Self>, to: &NodeId, link_summary: LinkSummary, content: Content) {
+        let header = self.header(to, link_summary);
         let receipt = self.open_link(to).inbox.take_receipt();
 
         self.transmit(ctx, to, header, receipt, content);
@@ -141,14 +141,15 @@ impl Gossiper {
         ctx.peer(to).gossip(header, acks, merged, batch, group, question, answer, roster, reports);
     }
 
-    pub(super) fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
-        let offered = self.offered_reach(&self.memory.links[to], survey);
+    pub(super) fn header(&mut self, to: &NodeId, link_summary: LinkSummary) -> Header {
+        let offered = self.offered_reach(&self.memory.links[to], link_summary);
 
         let Memory { me, state, roster, links, waiters, .. } = &mut self.memory;
         let link = links.get_mut(to).expect("the node has a link");
 
         // If a relay fails, it is up to its peers to find another way.
-        let is_relaying = survey.owes_reports || survey.behind > usize::from(link.is_behind(&state.log));
+        let is_relaying =
+            link_summary.owes_reports || link_summary.behind > usize::from(link.is_behind(&state.log));
 
         Header {
             incarnation: me.incarnation(),
@@ -162,7 +163,7 @@ impl Gossiper {
     }
 
     /// Returns whose states this replica can pass on to a peer.
-    fn offered_reach(&self, link: &Link, survey: Survey) -> Reach {
+    fn offered_reach(&self, link: &Link, link_summary: LinkSummary) -> Reach {
         let Memory { roster, search, catch_up, .. } = &self.memory;
         if catch_up.is_done() {
             return Reach::All;
@@ -174,19 +175,19 @@ impl Gossiper {
             return Reach::SENDER;
         }
 
-        let [least, second_least] = survey.least_received;
+        let [least, second_least] = link_summary.least_received;
         let from_others = if link.is_in_use() && link.received == least { second_least } else { least };
         from_others.passed_on()
     }
 
-    pub(super) fn survey(&self) -> Survey {
+    pub(super) fn link_summary(&self) -> LinkSummary {
         let Memory { state, links, .. } = &self.memory;
 
         let received = links.values().filter(|link| link.is_in_use()).map(|link| link.received);
         let least_received = received
             .fold([Reach::All; 2], |[least, second], reach| [reach.min(least), reach.clamp(least, second)]);
 
-        Survey {
+        LinkSummary {
             behind: links.values().filter(|link| link.is_behind(&state.log)).count(),
             least_received,
             owes_reports: links.values().any(|link| link.is_in_use() && link.outbox.owes_reports()),

@@ -24,11 +24,11 @@ impl Gossiper {
     /// Sends each peer all that it may lack.
     pub(super) fn send_pending(&mut self, ctx: &Context<Self>) {
         let Stopping { mut sent, .. } = self.memory.stopping.take().unwrap_or_default();
-        let survey = self.survey();
+        let link_summary = self.link_summary();
         let mut whole = None;
 
         for node in &self.linked_nodes() {
-            let header = self.header(node, survey);
+            let header = self.header(node, link_summary);
             let for_any_incarnation = Header { your_incarnation: None, ..header };
             let Memory { state, links, .. } = &mut self.memory;
             let link = &links[node];

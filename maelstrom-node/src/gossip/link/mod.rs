@@ -16,7 +16,7 @@ pub(crate) mod piece;
 mod setbacks;
 pub(crate) mod window;
 
-use self::{inbox::Inbox, outbox::Outbox, setbacks::Setbacks};
+use self::{inbox::Inbox, outbox::Outbox, setbacks::StallDetector};
 use crate::gossip::{
     Replica,
     state::log::{Log, Position},
@@ -51,7 +51,7 @@ pub(crate) struct Link {
     hash_padding: isize,
     needs_watching: bool,
     quiet_rounds: u8,
-    setbacks: Option<Setbacks>,
+    setbacks: Option<StallDetector>,
 }
 
 /// All that routing needs to know of a link.
@@ -103,7 +103,7 @@ impl Link {
     pub(crate) fn status(&self) -> Status {
         if self.is_suspected() {
             Status::Suspected
-        } else if self.setbacks.is_some_and(Setbacks::is_stalled) {
+        } else if self.setbacks.is_some_and(StallDetector::is_stalled) {
             Status::Stalled
         } else if self.is_confirmed && self.mine != LinkRole::Neighbour {
             Status::Spare { is_wanted: self.is_in_use() }
@@ -161,7 +161,7 @@ impl Link {
     /// A late message of an earlier replica causes this too. Then the answer to the probe comes from the living one.
     pub(crate) fn meet(&mut self, sender: &Replica, log: &Log, new_outbox: impl FnOnce() -> Outbox) {
         if let Some(former) = self.peer.take_if(|peer| peer != sender) {
-            let mut setbacks = self.setbacks.unwrap_or(Setbacks::new(log.head()));
+            let mut setbacks = self.setbacks.unwrap_or(StallDetector::new(log.head()));
             setbacks.note_restart(former.incarnation(), sender.incarnation());
 
             *self = Self { mine: self.mine, setbacks: Some(setbacks), ..Self::new(new_outbox()) };
@@ -222,7 +222,7 @@ impl Link {
 
         if self.outbox.window.is_overdue() {
             self.setbacks
-                .get_or_insert(Setbacks::new(log.head()))
+                .get_or_insert(StallDetector::new(log.head()))
                 .note_overdue_round(self.outbox.window.patience);
         }
         self.clear_past_setbacks();

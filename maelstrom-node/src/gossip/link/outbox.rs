@@ -137,13 +137,13 @@ impl Outbox {
 
     /// Moves questions and pieces into the window, as far as it has room.
     pub(crate) fn fill(&mut self, packer: &mut Packer) {
-        while self.window.has_room(Lane::Repair, packer.message_bytes)
+        while self.window.has_capacity(Lane::Repair, packer.message_bytes)
             && let Some(load) = self.next_for_repair(packer)
         {
             self.window.add(load, packer);
         }
 
-        while self.window.has_room(Lane::Changes, packer.message_bytes)
+        while self.window.has_capacity(Lane::Changes, packer.message_bytes)
             && let Some(piece) = self.changes.pop_front()
         {
             self.window.add(Load::Changes(piece), packer);

@@ -1,4 +1,4 @@
-//! [`Setbacks`], which counts timeouts and restarts to detect a *stalled* link: its peer may answer, but
+//! [`StallDetector`], which counts timeouts and restarts to detect a *stalled* link: its peer may answer, but
 //! changes do not get through.
 //!
 //! Time alone is no sign of that, since a large state takes long on any link. So only timeouts and restarts count.
@@ -10,7 +10,7 @@ const RESTARTS_TO_STALL: u8 = 2;
 
 /// What has gone wrong on a link since it last worked. Unlike the rest of the link, it outlasts restarts of the peer.
 #[derive(Clone, Copy, Hash)]
-pub(super) struct Setbacks {
+pub(super) struct StallDetector {
     /// The position of this replica at the first setback.
     position: Position,
     overdue_rounds: u8,
@@ -20,7 +20,7 @@ pub(super) struct Setbacks {
     is_stalled: bool,
 }
 
-impl Setbacks {
+impl StallDetector {
     pub(super) fn new(position: Position) -> Self {
         Self { position, overdue_rounds: 0, restarts: 0, former: None, is_stalled: false }
     }

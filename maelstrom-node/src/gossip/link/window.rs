@@ -113,7 +113,7 @@ impl Window {
         self.loads(lane).next().is_none()
     }
 
-    pub(crate) fn has_room(&self, lane: Lane, message_bytes: usize) -> bool {
+    pub(crate) fn has_capacity(&self, lane: Lane, message_bytes: usize) -> bool {
         let sizes = self.loads(lane).map(|load| load.bytes().min(message_bytes));
 
         !self.is_suspected()

@@ -17,7 +17,7 @@ pub(crate) trait Place<T: Merge> {
     fn unix_time(&self) -> Duration;
 
     /// Panics if a write would be refused for what it erases. It is not applied.
-    fn rehearse(&self, _write: T::Delta) {}
+    fn check_write(&self, _write: T::Delta) {}
 
     /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
     fn is_partial(&self) -> bool {
@@ -59,8 +59,8 @@ impl<'e, T: Merge> Edit<'e, T> {
         self.0.replica()
     }
 
-    pub(crate) fn rehearse(&self, write: T::Delta) {
-        self.0.rehearse(write);
+    pub(crate) fn check_write(&self, write: T::Delta) {
+        self.0.check_write(write);
     }
 
     pub(crate) fn is_partial(&self) -> bool {
@@ -111,8 +111,8 @@ where
         self.outer.apply((self.wrap)(delta))
     }
 
-    fn rehearse(&self, write: U::Delta) {
-        self.outer.rehearse((self.wrap)(write));
+    fn check_write(&self, write: U::Delta) {
+        self.outer.check_write((self.wrap)(write));
     }
 
     fn replica(&self) -> Replica {
@@ -141,8 +141,8 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
         self.0.apply(delta)
     }
 
-    fn rehearse(&self, write: T::Delta) {
-        self.0.rehearse(write);
+    fn check_write(&self, write: T::Delta) {
+        self.0.check_write(write);
     }
 
     fn replica(&self) -> Replica {

@@ -43,7 +43,7 @@ pub(crate) struct Search {
     place: usize,
     turn: usize,
     /// The rounds until each unreachable member has had the time to answer a probe.
-    promising_rounds: usize,
+    first_pass_rounds: usize,
 }
 
 /// A union-find structure.
@@ -154,8 +154,8 @@ impl Search {
     }
 
     /// Whether some unreachable members may just not have been asked yet.
-    pub(crate) fn is_promising(&self) -> bool {
-        self.promising_rounds > 0
+    pub(crate) fn is_first_pass(&self) -> bool {
+        self.first_pass_rounds > 0
     }
 
     /// Returns the nodes to probe in this round.
@@ -164,7 +164,7 @@ impl Search {
             return Vec::new();
         }
 
-        self.promising_rounds = self.promising_rounds.saturating_sub(1);
+        self.first_pass_rounds = self.first_pass_rounds.saturating_sub(1);
 
         let period = self.period();
         let first = (self.turn + period - self.place) % period;
@@ -180,7 +180,7 @@ impl Search {
         if self.is_over() {
             *self = Self::default();
         } else if has_grown {
-            self.promising_rounds = self.period().div_ceil(searchers) + ROUNDS_TO_ANSWER;
+            self.first_pass_rounds = self.period().div_ceil(searchers) + ROUNDS_TO_ANSWER;
         }
     }
 

@@ -1,8 +1,8 @@
 //! Chooses the links of a node: to its neighbours, around broken links, and to the replicas that its handlers wait for.
 
 pub(crate) mod detours;
+pub(crate) mod forgotten_probes;
 pub(crate) mod peers;
-pub(crate) mod recall;
 pub(crate) mod roster;
 
 use std::{collections::BTreeMap, mem};
@@ -40,7 +40,7 @@ impl Gossiper {
         self.report(ctx);
         self.spread_reports(ctx, None);
 
-        self.memory.recall.forgotten = self.forgotten_peers();
+        self.memory.forgotten_probes.forgotten = self.forgotten_peers();
         if !self.memory.catch_up.is_done() {
             self.memory.catch_up.set_hops(self.hops_to_farthest(ctx));
         }

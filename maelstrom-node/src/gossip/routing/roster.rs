@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::gossip::{merge::delta::stable_hash, wire::Reports};
 
 /// The number of nodes beyond those in `init`, so that no input takes memory without a limit.
-pub(crate) const MAX_STRANGERS: usize = 4_096;
+pub(crate) const MAX_UNCONFIGURED_NODES: usize = 4_096;
 /// The key of the terms of the nodes that have joined or were forgotten.
 const MEMBERS: &str = "members";
 
@@ -116,7 +116,7 @@ impl Roster {
     }
 
     pub(crate) fn merge(&mut self, node: NodeId, report: Report) {
-        let limit = self.configured.len() + MAX_STRANGERS;
+        let limit = self.configured.len() + MAX_UNCONFIGURED_NODES;
         let is_new = self.report(&node).map_or(self.reports.len() < limit, |known| *known < report);
 
         if is_new && report.suspected.len() + report.detours.len() <= limit {

@@ -31,7 +31,7 @@ use crate::gossip::{
 };
 
 /// The number of different errors about unreadable deltas that are logged.
-const MAX_COMPLAINTS: usize = 64;
+const MAX_LOGGED_ERRORS: usize = 64;
 /// A snapshot is made anew once the changes since have this share of its size.
 const STALE_SHARE: usize = 16;
 
@@ -60,7 +60,7 @@ struct Owner {
     on_change: Option<OnChange>,
     changes: Vec<Decoded>,
     /// The hashes of the errors that were logged.
-    complaints: BTreeSet<u64>,
+    logged_errors: BTreeSet<u64>,
     /// After how many changes the unwritable values are counted again. `None` if there are none.
     changes_until_count: Option<usize>,
 }
@@ -82,7 +82,7 @@ impl State {
                 field: options.field,
                 on_change,
                 changes: Vec::new(),
-                complaints: BTreeSet::new(),
+                logged_errors: BTreeSet::new(),
                 changes_until_count: None,
             },
         };
@@ -178,7 +178,7 @@ impl State {
 
     fn merge_or_keep(&mut self, ctx: &Context<Gossiper>, delta: &Delta) -> Merged {
         let merged = self.store.merge(delta, self.owner.changes()).unwrap_or_else(|error| {
-            self.owner.complain(ctx, &error);
+            self.owner.log_unreadable(ctx, &error);
             self.store.keep(delta)
         });
 
@@ -235,10 +235,10 @@ impl Owner {
     }
 
     /// Logs each kind of unreadable delta once. `docs/formats.md` lists the line, which tests of upgrades look for.
-    fn complain(&mut self, ctx: &Context<Gossiper>, error: &serde_json::Error) {
+    fn log_unreadable(&mut self, ctx: &Context<Gossiper>, error: &serde_json::Error) {
         let kind = stable_hash(&error.to_string().replace(char::is_numeric, ""));
 
-        if self.complaints.len() < MAX_COMPLAINTS && self.complaints.insert(kind) {
+        if self.logged_errors.len() < MAX_LOGGED_ERRORS && self.logged_errors.insert(kind) {
             ctx.log(format_args!(
                 "gossip of `{}`: a delta can't be read, and is kept for other versions: {:.500}",
                 self.field,

@@ -124,7 +124,7 @@ where
         // If one write is refused, none of the others may stay.
         if self.is_partial() {
             for (key, value) in &last_writes {
-                self.rehearse((key.clone(), (stamp.clone(), value.clone())));
+                self.check_write((key.clone(), (stamp.clone(), value.clone())));
             }
         }
 

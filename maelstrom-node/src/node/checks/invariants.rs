@@ -52,11 +52,11 @@ impl Invariants {
 
         with_state(self.part.as_ref(), node, &mut |state| {
             self.unbroken.retain(|invariant| {
-                let Some(complaint) = complaint(invariant.condition, state, before.as_deref()) else {
+                let Some(violation) = violation(invariant.condition, state, before.as_deref()) else {
                     return true;
                 };
 
-                report(runtime, format!("{}{}", self.prefix, invariant.name), handler, &complaint);
+                report(runtime, format!("{}{}", self.prefix, invariant.name), handler, &violation);
                 false
             });
 
@@ -93,9 +93,9 @@ pub(crate) fn check_loaded(
     fields.restore(ctx.runtime(), &mut *before)?;
 
     for invariant in invariants {
-        if let Some(complaint) = complaint(invariant.condition, state, Some(&*before)) {
+        if let Some(violation) = violation(invariant.condition, state, Some(&*before)) {
             let name = prefix_of(ctx.part_path()) + invariant.name;
-            report_of_loaded(ctx.runtime(), name, &complaint);
+            report_of_loaded(ctx.runtime(), name, &violation);
         }
     }
     Ok(())
@@ -105,11 +105,11 @@ fn prefix_of(path: &str) -> String {
     path.split_terminator('/').flat_map(|field| [field, "."]).collect()
 }
 
-fn report_of_loaded(runtime: &Runtime, invariant: String, complaint: &str) {
+fn report_of_loaded(runtime: &Runtime, invariant: String, violation: &str) {
     let Some(rules) = &runtime.observed.rules else { return };
 
     if rules.restarts {
-        report(runtime, invariant, "`#[loaded]`", complaint);
+        report(runtime, invariant, "`#[loaded]`", violation);
     } else if !runtime.observed.has_notices {
         runtime.hint(&Hint::BrokenByLoaded { invariant });
     } else if !rules.waived_for_loaded.contains(&invariant) {
@@ -117,8 +117,8 @@ fn report_of_loaded(runtime: &Runtime, invariant: String, complaint: &str) {
     }
 }
 
-fn report(runtime: &Runtime, name: String, handler: &str, complaint: &str) {
-    let text = format!("afterwards the invariant `{name}` {complaint}");
+fn report(runtime: &Runtime, name: String, handler: &str, violation: &str) {
+    let text = format!("afterwards the invariant `{name}` {violation}");
 
     runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));
 }
@@ -137,7 +137,7 @@ fn with_state(part: Option<&PartState>, node: &mut dyn AnyNode, work: &mut dyn F
 }
 
 /// Returns the end of a sentence about an invariant, unless it holds.
-fn complaint(condition: Condition, state: &dyn Any, before: Option<&dyn Any>) -> Option<String> {
+fn violation(condition: Condition, state: &dyn Any, before: Option<&dyn Any>) -> Option<String> {
     let evaluate = || match condition {
         Condition::OfState(holds) => holds(state),
         Condition::OfChange { holds, .. } => before.is_none_or(|before| holds(state, before)),

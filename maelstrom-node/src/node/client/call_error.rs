@@ -92,7 +92,7 @@ impl<E: DeserializeOwned> From<Error> for CallError<E> {
         // Only an error in a text has a position, which tells the field.
         let json = detail.to_string();
         let located = serde_json::from_str::<E>(&json).err();
-        error.complain(invalid_value(DETAIL, &json, located.as_ref().unwrap_or(&reason)));
+        error.report_decode_error(invalid_value(DETAIL, &json, located.as_ref().unwrap_or(&reason)));
 
         Self::Other(error.context(format_args!("invalid `{DETAIL}` ({reason})")))
     }
@@ -169,10 +169,10 @@ pub(super) fn convert_reply<E: From<Error>>(error: Error, runtime: &Runtime, fro
         return error.into();
     }
 
-    let complaint = Arc::default();
-    let converted = error.with_complaint(Arc::clone(&complaint)).into();
-    if let Some(complaint) = complaint.get() {
-        runtime.warn(format_args!("invalid reply from {from}: `error`: {complaint}"));
+    let decode_error = Arc::default();
+    let converted = error.with_decode_error_slot(Arc::clone(&decode_error)).into();
+    if let Some(decode_error) = decode_error.get() {
+        runtime.warn(format_args!("invalid reply from {from}: `error`: {decode_error}"));
     }
     converted
 }

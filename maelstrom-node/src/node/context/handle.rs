@@ -125,18 +125,18 @@ impl Place {
         let Self::Lent(slot) = self else { unreachable!("an engine runs no part") };
 
         slot.replace(state.take());
-        let _loan = Loan { slot, owner: state };
+        let _guard = LendGuard { slot, owner: state };
         work()
     }
 }
 
 /// Returns a value to its owner, also after a panic.
-struct Loan<'l, T> {
+struct LendGuard<'l, T> {
     slot: &'l RefCell<Option<T>>,
     owner: &'l mut Option<T>,
 }
 
-impl<T> Drop for Loan<'_, T> {
+impl<T> Drop for LendGuard<'_, T> {
     fn drop(&mut self) {
         *self.owner = self.slot.take();
     }

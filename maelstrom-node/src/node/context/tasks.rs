@@ -112,7 +112,7 @@ impl AnyContext {
         }
 
         let runtime = self.runtime();
-        if self.message_bytes().is_none_or(|bytes| runtime.input.backlog.has_room(bytes)) {
+        if self.message_bytes().is_none_or(|bytes| runtime.input.backlog.has_capacity(bytes)) {
             return true;
         }
 

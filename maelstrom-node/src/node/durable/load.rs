@@ -106,7 +106,7 @@ pub(crate) fn refuse_taken(parts: &Registry, own: Option<&mut Loaded>, state: &m
         follow_values(&mut group.slots, state)?;
     }
 
-    Watch::first_complaint().map_or(Ok(()), |complaint| Err(Error::crash(complaint)))
+    Watch::first_unlisted_error().map_or(Ok(()), |unlisted_error| Err(Error::crash(unlisted_error)))
 }
 
 /// Fails if the field is [moved](super::former). Once it has data again, it no longer is.

@@ -360,16 +360,16 @@ pub(super) fn part_and_key(record: &Record) -> Option<(&str, &str)> {
 /// Fails if the node keeps one of these values outside of its listed fields. If a task or a test may have it, that is only logged.
 #[cold]
 pub(crate) fn refuse_unlisted(runtime: &Runtime, noted: &[Noted], may_be_elsewhere: bool) -> Result<()> {
-    let Some(complaint) = noted.iter().find_map(Noted::complaint) else { return Ok(()) };
+    let Some(unlisted_error) = noted.iter().find_map(Noted::unlisted_error) else { return Ok(()) };
     if !may_be_elsewhere {
-        return Err(Error::crash(complaint));
+        return Err(Error::crash(unlisted_error));
     }
 
     // A task may well keep a clone to read it.
-    if let Some(complaint) =
-        noted.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::complaint)
+    if let Some(unlisted_error) =
+        noted.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::unlisted_error)
     {
-        runtime.warn(complaint);
+        runtime.warn(unlisted_error);
     }
     Ok(())
 }

@@ -116,7 +116,7 @@ impl Noted {
     }
 
     /// Returns the complaint about a value that still exists, outside of all listed fields.
-    pub(crate) fn complaint(&self) -> Option<String> {
+    pub(crate) fn unlisted_error(&self) -> Option<String> {
         let label = self.0.upgrade()?;
 
         Some(format!(
@@ -150,10 +150,10 @@ impl Watch {
     }
 
     /// Returns the complaint about a value of the innermost watch. An unchanged clone does not count, since its field has its data.
-    pub(super) fn first_complaint() -> Option<String> {
+    pub(super) fn first_unlisted_error() -> Option<String> {
         NOTED.with_borrow(|noted| {
             let innermost = &noted[noted.len() - COUNT.get()?..];
-            innermost.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::complaint)
+            innermost.iter().filter(|noted| !noted.is_unchanged_clone()).find_map(Noted::unlisted_error)
         })
     }
 }

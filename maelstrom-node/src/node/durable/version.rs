@@ -26,7 +26,7 @@ pub struct Migration {
 }
 
 /// The versions that a start has to store.
-pub(crate) struct Conversion {
+pub(crate) struct MigrationPlan {
     /// The versions of the parts that have no stored data yet.
     new: Versions,
     raised: Vec<Raised>,
@@ -38,7 +38,7 @@ struct Raised {
     node: &'static Messages,
 }
 
-impl Conversion {
+impl MigrationPlan {
     /// Refuses the data of a later version.
     pub(crate) fn plan(store: &Store, node: &'static Messages) -> Result<Self> {
         let mut conversion = Self { new: Versions::new(), raised: Vec::new() };

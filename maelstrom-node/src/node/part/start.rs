@@ -59,8 +59,8 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
         }
 
         made.parts.warn_of_unstarted(type_name, ctx.runtime());
-        if let Some(complaint) = made.durable.iter().find_map(Noted::complaint) {
-            return Err(Error::crash(complaint).context(format_args!("starting `{}`", messages.name)));
+        if let Some(unlisted_error) = made.durable.iter().find_map(Noted::unlisted_error) {
+            return Err(Error::crash(unlisted_error).context(format_args!("starting `{}`", messages.name)));
         }
 
         if let Some(loaded) = messages.loaded {

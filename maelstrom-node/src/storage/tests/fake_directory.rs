@@ -223,9 +223,12 @@ impl DataFile for FakeFile {
         let result = self.directory.begin(if start < content.len() { "overwrite" } else { "write" });
         let written = if result.is_ok() { bytes } else { &bytes[..bytes.len() / 2] };
 
-        let room = free_bytes.saturating_add(content.len() - start);
-        let (written, result) =
-            if written.len() > room { (&written[..room], full()) } else { (written, result) };
+        let writable_bytes = free_bytes.saturating_add(content.len() - start);
+        let (written, result) = if written.len() > writable_bytes {
+            (&written[..writable_bytes], full())
+        } else {
+            (written, result)
+        };
         self.directory.written_bytes.update(|bytes| bytes + written.len());
 
         let replaced = start..content.len().min(start + written.len());

@@ -128,7 +128,7 @@ fn for_each_write(seed: u64, mut check: impl FnMut(Crashes, [&Snapshot; 2])) {
         let is_nearly_full = random.random_bool(0.2);
         log.file.capacity = if is_nearly_full { log.file.cached.len() + 150 } else { usize::MAX };
 
-        log.make_room(&batch, TINY_GROWTH).unwrap();
+        log.preallocate(&batch, TINY_GROWTH).unwrap();
         log.append(&batch).unwrap();
         log.sync().unwrap();
 

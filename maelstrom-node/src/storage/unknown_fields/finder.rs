@@ -39,13 +39,13 @@ struct Finder<'s, 't> {
     learner: Learner<'s>,
     defaults: &'s Defaults,
     losses: Vec<Loss<'t>>,
-    strings: Gains<'t>,
-    keys: Gains<'t>,
+    strings: CountDifferences<'t>,
+    keys: CountDifferences<'t>,
 }
 
 /// How much more often the type's own text has each string or key than the given text. The first use counts them.
 #[derive(Default)]
-struct Gains<'t>(Option<BTreeMap<(&'t str, &'t str), isize>>);
+struct CountDifferences<'t>(Option<BTreeMap<(&'t str, &'t str), isize>>);
 
 /// Returns the losses in the order of the text.
 pub(super) fn find<'t>(
@@ -225,7 +225,7 @@ impl<'t> Finder<'_, 't> {
     }
 }
 
-impl<'t> Gains<'t> {
+impl<'t> CountDifferences<'t> {
     /// Returns whether the text around `own` has the name of a given value as often as the given text does.
     fn is_kept(
         &mut self,

@@ -226,9 +226,9 @@ where
         }
     }
 
-    fn rehearse(&self, write: V::Delta) {
+    fn check_write(&self, write: V::Delta) {
         let update = Update::new(self.key.clone(), self.map.next_dot(), write, None);
-        self.map.rehearse(AwMapDelta::new(Some(update), Vec::new()));
+        self.map.check_write(AwMapDelta::new(Some(update), Vec::new()));
     }
 
     fn replica(&self) -> Replica {

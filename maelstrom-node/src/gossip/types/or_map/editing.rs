@@ -144,8 +144,8 @@ where
         has_changed
     }
 
-    fn rehearse(&self, write: V::Delta) {
-        self.map.rehearse(OrMapDelta::update(self.key.clone(), self.dot.clone(), write));
+    fn check_write(&self, write: V::Delta) {
+        self.map.check_write(OrMapDelta::update(self.key.clone(), self.dot.clone(), write));
     }
 
     fn replica(&self) -> Replica {

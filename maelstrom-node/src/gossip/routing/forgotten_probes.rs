@@ -1,4 +1,4 @@
-//! [`Recall`], which schedules probes to the nodes removed by `forget_peer`, after a start, a change or a new
+//! [`ForgottenProbes`], which schedules probes to the nodes removed by `forget_peer`, after a start, a change or a new
 //! report.
 //!
 //! A forgotten node that still runs normally comes back by itself. But two sides of a partition may forget each other, and neither
@@ -14,7 +14,7 @@ use super::detours::MAX_PROBES;
 const PAUSE_ROUNDS: u8 = 2;
 
 #[derive(Default, Hash)]
-pub(crate) struct Recall {
+pub(crate) struct ForgottenProbes {
     pub(crate) forgotten: Vec<NodeId>,
     is_requested: bool,
     /// The nodes that the present pass has not reached yet.
@@ -22,7 +22,7 @@ pub(crate) struct Recall {
     pause: u8,
 }
 
-impl Recall {
+impl ForgottenProbes {
     /// Asks for one more pass.
     pub(crate) fn request(&mut self) {
         self.is_requested = !self.forgotten.is_empty();

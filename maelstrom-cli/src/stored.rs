@@ -36,7 +36,7 @@ pub(super) fn folder(run: &Path, store: &Path) -> Result<PathBuf, String> {
     places.iter().find(|place| is_run(place)).cloned().ok_or_else(|| {
         match places.iter().find(|place| place.is_file() || place.join("history.edn").exists()) {
             Some(place) => format!(
-                "{0}: this is no run of the workbench; for a history, use `check {0}`",
+                "{0}: this is not a run of the workbench; for a history, use `check {0}`",
                 place.display()
             ),
             None => format!("{}: no such run, neither here nor in {}", run.display(), store.display()),

@@ -93,7 +93,7 @@ pub(super) fn explain_tls(error: &rustls::Error) -> Error {
             "its certificate has expired: run `renew`, and copy the credentials again"
         }
         AlertReceived(CertificateExpired) => {
-            "it takes this side's certificate for expired: run `renew`, or correct the clocks"
+            "it considers this side's certificate expired: run `renew`, or correct the clocks"
         }
         // A machine may set its clock only after its start.
         InvalidCertificate(NotValidYetContext { .. }) => {

@@ -32,7 +32,7 @@ impl OwnNames {
             return Ok(());
         }
         Err(
-            "a web page could have this name: ask by an IP address, by a name without a dot, or by the name that this server listens on",
+            "the name in the `Host` header is refused, to prevent DNS rebinding: use an IP address, a name without a dot, or the name that this server listens on",
         )
     }
 

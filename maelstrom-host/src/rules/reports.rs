@@ -100,7 +100,7 @@ impl Reports {
     pub(crate) fn require_replicated(&self) -> Result<()> {
         if self.0.iter().all(Report::is_plain) {
             return Err(Error::not_supported(
-                "this command is for a service of `Replicated` nodes, and these are others",
+                "this command is for a service of `Replicated` nodes, but the nodes of this service are not replicated",
             ));
         }
         Ok(())

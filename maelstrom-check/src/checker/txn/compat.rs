@@ -14,7 +14,9 @@ use crate::{
 /// Judges a history exactly as Maelstrom does.
 pub(super) fn check(shape: Shape, history: &History, options: &Options) -> CheckResult {
     if !options.consistency_models.is_known_to_maelstrom() {
-        return CheckResult::failed("Maelstrom takes the list of consistency models for the name of one");
+        return CheckResult::failed(
+            "Maelstrom reads the list of consistency models as the name of a single model",
+        );
     }
     let cases = match analyse(shape, history, options) {
         Ok(Analysis { elle_error: Some(error), .. }) if shape.has_lists => {

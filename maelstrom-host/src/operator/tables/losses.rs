@@ -99,7 +99,7 @@ fn unread_members(
         if let Some(meant) = meant.as_ref().filter(|_| is_added(path)) {
             let (path, meant) = (shown(path), shown(meant));
             let cause =
-                format!("the program does not read `{path}`, and finds no `{meant}`: rename the member");
+                format!("the program does not read `{path}`, and finds no `{meant}`: rename the field");
 
             return Err(table.refusal(table.line_before_respelling(place), cause));
         }

@@ -122,7 +122,7 @@ impl Program {
         match (report, status?) {
             (Some(Report::Program(description)), _) => Ok(description),
             (_, status) if status.success() => Err(self.refusal(
-                "can't check an import: it is no node, or was built with a release that is too old. Build it with this release",
+                "can't check an import: it is not a node, or was built with a release that is too old. Build it with this release",
             )),
             (_, status) => Err(self.refusal(&format!(
                 "has ended before `maelstrom::run` ({status}): give it the arguments and the environment that it has under its host"

@@ -1,4 +1,4 @@
-//! What the program `maelstrom-workbench` and the project's fuzz targets need of this library.
+//! Internal items that the program `maelstrom-workbench` and the project's fuzz targets use.
 //!
 //! **This is not public API.** Anything here can change in any release, so the program pins its exact version.
 

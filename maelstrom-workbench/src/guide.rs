@@ -1,4 +1,5 @@
-//! Where to begin, by task. Each topic has a page in the manual, which is in the repository's `docs/` directory.
+//! An index of the library by task. Each topic has a page in the manual, which is in the repository's `docs/`
+//! directory.
 //!
 //! Read it there, or as a book with `mdbook serve docs`.
 

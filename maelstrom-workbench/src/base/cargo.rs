@@ -1,4 +1,5 @@
-//! Where cargo keeps things. Only cargo knows, since users can move its directories, and its releases rearrange them.
+//! Asks cargo where its directories are. Only cargo knows, since users can move its directories, and its
+//! releases rearrange them.
 //!
 //! Only speed may depend on the layout of cargo's `target` folder, because that layout changes between releases of cargo. So directories
 //! are found through `cargo metadata` and the standard file `CACHEDIR.TAG`. `cargo workbench new` copies whatever folders a build has,

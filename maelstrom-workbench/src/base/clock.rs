@@ -1,4 +1,5 @@
-//! The clock of the time limits that users set, and of timeouts. It stands still while the program is suspended, as by Ctrl-Z.
+//! The monotonic clock for timeouts, and for the time limits that users set. It stands still while the
+//! program is suspended, as by Ctrl-Z.
 //!
 //! No signal announces every suspension, but one follows it. So the clock leaves out a long pause between two readings if that
 //! [signal](super::signals) has come.

@@ -1,4 +1,5 @@
-//! The one rule for the time of a search or a diagnosis: a limit that the user sets is real time, and a default is work.
+//! Deadlines for a search or a diagnosis: a limit that the user sets is in real time, and a default limit is
+//! in CPU time.
 //!
 //! So a busy machine takes longer for the same result.
 //!

@@ -1,4 +1,5 @@
-//! The parts of a `Debug` text. Sets, maps, lists and structs print themselves with brackets and commas, so this works for any type.
+//! Splits `Debug` output into its parts. Sets, maps, lists and structs print themselves with brackets and
+//! commas, so this works for any type.
 
 /// A text such as `{1: 2}`, `Some(3)` or `Log { entries: [4] }`.
 pub(crate) struct Bracketed<'t> {

@@ -1,4 +1,4 @@
-//! JSON values in Clojure's notation, on one line: `{"a" [1 nil]}`.
+//! Prints JSON values as EDN, Clojure's data notation, on one line: `{"a" [1 nil]}`.
 
 use std::fmt::{self, Write};
 

@@ -1,4 +1,5 @@
-//! What every layer uses, and what knows nothing of tests: files, names, and random numbers.
+//! Utilities that every layer uses, and that know nothing about tests: file formats, names and random
+//! numbers.
 //!
 //! | module | job |
 //! | --- | --- |

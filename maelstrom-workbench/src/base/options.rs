@@ -1,4 +1,5 @@
-//! The table of a test's options. Warnings, refusals, the commands that repeat a run and the manual's matrix come from it.
+//! The table of all test options. Warnings, errors about unsupported options, the commands that reproduce a
+//! run and the manual's option matrix are generated from it.
 
 use self::{
     InMaelstrom::{Absent, Contrary, Present},

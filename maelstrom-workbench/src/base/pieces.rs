@@ -1,4 +1,4 @@
-//! One pass of delta debugging.
+//! One pass of delta debugging, which shrinks a list by trying to remove one chunk at a time.
 
 use std::ops::ControlFlow;
 

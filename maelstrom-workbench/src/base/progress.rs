@@ -1,4 +1,4 @@
-//! How long work shows that it goes on.
+//! Progress output for long-running work.
 //!
 //! A search reads the clock between its steps anyway, and asks [`ProgressLines`] then. Work that blocks runs [`with_ticker`].
 

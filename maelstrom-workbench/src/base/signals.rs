@@ -1,4 +1,5 @@
-//! What signal handlers tell the rest of the program. Only tests of programs install handlers, in `process/interrupt.rs`.
+//! The state that signal handlers share with the rest of the program. Only tests of programs install
+//! handlers, in `process/interrupt.rs`.
 
 use std::sync::{
     Arc, OnceLock,

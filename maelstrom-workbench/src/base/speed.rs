@@ -1,4 +1,4 @@
-//! What a build without optimisation changes.
+//! Adjusts budgets to an unoptimised build, and suggests a faster build profile.
 
 use std::{env, fs, path::Path, sync::Once, time::Duration};
 

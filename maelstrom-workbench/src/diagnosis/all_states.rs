@@ -1,4 +1,5 @@
-//! The states of a whole run, for the report of a shrunk run. Its cause may be long before its failure.
+//! Collects the node states of a whole shrunk run for its report, since the cause of a failure may lie long
+//! before the failure.
 //!
 //! Formatting a state can cost far more than the step itself. So the states around the failure come first, and their size decides
 //! how many steps a second rerun records.

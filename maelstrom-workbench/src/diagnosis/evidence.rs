@@ -1,4 +1,4 @@
-//! What is kept of a failing run that does not repeat.
+//! The evidence that is stored for a failing run that can't be reproduced.
 //!
 //! A first run keeps no journal by default, because a journal would slow every passing run. So a rare failure of a
 //! nondeterministic node may be stored without its messages.

@@ -1,4 +1,4 @@
-//! The diagnosis of a failing simulation: one sequence for `cargo test` and the command line.
+//! Diagnoses a failing simulation. `cargo test` and the command line share this sequence of steps.
 //!
 //! 1. [Repeat](mod@repeat) the run.
 //! 2. Rerun with the states and the statuses of the nodes, and store the run.

@@ -1,4 +1,4 @@
-//! The time that a diagnosis has, and the lines by which it shows that it goes on.
+//! The time budget of a diagnosis, and its progress output.
 
 use std::{
     env,

@@ -1,4 +1,5 @@
-//! Nodes that read the system's clock. It hardly moves during a simulated run, so their runs can repeat, and fail only for that.
+//! Detects nodes that read the system's clock. That clock hardly moves during a simulated run, so such a run
+//! can be reproducible and yet fail only because of it.
 
 use maelstrom_check::__private::CompactSort;
 

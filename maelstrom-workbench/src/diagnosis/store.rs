@@ -1,4 +1,4 @@
-//! Storing a failing run and its shrunk run, each rerun for the details that a report shows.
+//! Stores a failing run and its shrunk run. Each is rerun to collect the details that a report shows.
 
 use std::{error::Error, fmt, io};
 

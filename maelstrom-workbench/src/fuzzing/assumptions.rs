@@ -1,4 +1,4 @@
-//! The assumptions of a test, for a node that is called without a cluster.
+//! Evaluates a test's assumptions for a node that the fuzzer calls without a cluster.
 
 use std::{rc::Rc, sync::Arc, time::Duration};
 
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// What the assumptions know of a series so far.
+/// The state of the assumptions after the steps of a call sequence so far.
 #[derive(Clone, Default)]
 pub(super) struct Past {
     memories: Vec<Memory>,

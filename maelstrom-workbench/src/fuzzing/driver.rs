@@ -1,4 +1,4 @@
-//! Steps one node without a network, a history or the time of a sync.
+//! Runs one node step by step for the fuzzer, without a network, a history or sync delays.
 
 use std::{
     cell::RefCell,
@@ -41,9 +41,9 @@ const MAX_TURNS_PER_STEP: usize = 100;
 const MAX_START_TIME: Duration = Duration::from_secs(10);
 /// A timer that catches up may write a hundred entries in one step.
 const WRITES_PER_COST: usize = 10;
-/// A step with any number of writes still has to fit into a series of a record.
+/// A step with any number of writes still has to fit into a call sequence of a golden file.
 const MAX_COST_OF_WRITES: usize = 20;
-/// Each so many bytes of a request cost as much as a step with writes.
+/// The number of request bytes that cost as much as one step with writes.
 const BYTES_PER_COST: usize = 200;
 
 /// The node of a test, and what the test allows.
@@ -61,7 +61,7 @@ pub(crate) struct Subject<'t> {
     pub(crate) timers: RefCell<TimerFindings>,
 }
 
-/// What outlasts a life of the node.
+/// The state that survives a restart of the node.
 #[derive(Clone, Default)]
 pub(super) struct Machine {
     disk: Snapshot,
@@ -95,7 +95,7 @@ struct Incarnation {
     inbox: VecDeque<Arc<str>>,
 }
 
-/// What a step has brought about.
+/// The effects of a step.
 #[derive(Default)]
 pub(super) struct Effects {
     /// The fields of its request as they were sent.
@@ -183,7 +183,7 @@ impl<'s> Driver<'s> {
     }
 
     fn start(&mut self, effects: &mut Effects) {
-        // The old life ends first, as with a kill.
+        // The old incarnation is dropped first, as with a kill.
         self.incarnation = None;
         self.check_assumptions(effects);
 

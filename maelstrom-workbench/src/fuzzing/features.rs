@@ -1,6 +1,8 @@
-//! What is new about a step. A *feature* is a hash of the step's handler, and of the form of a reply or of a write.
+//! The fuzzer's coverage signal. A *feature* is a hash of a step's handler, and of the form of a reply or of
+//! a write.
 //!
-//! Data tells the branches of a handler apart well enough, and needs no compiler flags in the user's build.
+//! Such data distinguishes the branches of a handler well enough, and needs no compiler flags in the user's
+//! build.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -51,7 +51,7 @@ const MAX_COST: usize = 100;
 /// The numbers of steps from an empty disk, and from a checkpoint.
 const FRESH_WALK: u64 = 60;
 const WALKS: [u64; 4] = [4, 8, 16, 32];
-/// One in so many walks begins with an empty disk.
+/// On average, one in this many walks begins with an empty disk.
 const WALKS_PER_FRESH_WALK: u64 = 25;
 /// A walk draws one of each of these.
 const STEPS_PER_WAIT: [u64; 4] = [u64::MAX, 48, 16, 6];
@@ -88,7 +88,7 @@ struct Entry {
     cheapest: Rc<Checkpoint>,
 }
 
-/// All that it takes to go on after a series.
+/// The state that is needed to continue after a call sequence.
 #[derive(Clone)]
 struct Checkpoint {
     machine: Machine,

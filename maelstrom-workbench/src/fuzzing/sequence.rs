@@ -1,4 +1,5 @@
-//! A series of steps from an empty disk: its replay, its shrinking, and the schedule that makes it an ordinary run.
+//! Call sequences, which begin with an empty disk: replays them, shrinks them, and converts them to the
+//! schedule of an ordinary run.
 
 use std::{collections::BTreeSet, ops::ControlFlow, rc::Rc, time::Duration};
 
@@ -14,7 +15,8 @@ use crate::{
     },
 };
 
-/// The time from one step to the next. A simulated call and its sync take far less. Records depend on it.
+/// The time from one step to the next. A simulated call and its sync take far less. Golden files depend on
+/// this value.
 pub(super) const STEP_TIME: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Debug)]

@@ -1,4 +1,5 @@
-//! What a step has changed in the node's own data. The runtime's records, such as its clock and its idempotency keys, are left out.
+//! Extracts the changes that a step has made to the node's own stored data. The runtime's records, such as
+//! its clock and its idempotency keys, are left out.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The attempts of a request with an idempotency key, which are one operation.
+//! Combines the attempts of a request with an idempotency key into one operation of the history.
 //!
 //! The first attempt invokes it, and the first [final](Ending::Final) reply completes it. If all attempts so far were refused, it
 //! has failed. The key is then unused, and the next attempt begins another operation.

@@ -1,4 +1,4 @@
-//! The handlers that never ran, in one run or in all runs of a search.
+//! Handler coverage: finds the handlers that never ran, in one run or in all runs of a search.
 
 use std::collections::{BTreeMap, BTreeSet};
 

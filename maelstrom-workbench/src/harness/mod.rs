@@ -1,4 +1,4 @@
-//! The rules of a test that do not depend on its scheduler.
+//! The test harness: the parts of a test that the timed scheduler and the model checker share.
 //!
 //! There are two schedulers. The timed [`Cluster`](crate::cluster::Cluster) serves simulations and processes,
 //! and the model checker tries every interleaving. They decide *when* something happens. What it means is

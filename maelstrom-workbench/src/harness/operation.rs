@@ -1,4 +1,4 @@
-//! Operations on the wire: the request that invokes one, and the reply that completes it.
+//! Converts an operation to the request that invokes it, and a reply to the operation's completion.
 //!
 //! An operation is either one of a workload, which writes its request and reads its reply, or a *call* in the
 //! node's own types, whose values are the fields of its messages.

@@ -1,4 +1,4 @@
-//! Panics and reruns without their messages.
+//! Catches panics, and suppresses their output in reruns.
 
 use std::{
     any::Any,

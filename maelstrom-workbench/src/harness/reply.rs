@@ -1,4 +1,4 @@
-//! The meaning of a reply: a success, or one of three classes of errors.
+//! Classifies a reply as a success, or as one of three classes of errors.
 
 use maelstrom::ErrorCode;
 use maelstrom_check::__private::{Answer, model::is_error_about_state};

@@ -1,4 +1,4 @@
-//! The types and the route of messages that don't stop, as every mode names them.
+//! Describes the message types and the route of a message loop, in the same way for every mode.
 
 use std::{
     cmp::Reverse,

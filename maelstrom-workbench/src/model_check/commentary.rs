@@ -1,4 +1,5 @@
-//! The lines of a counterexample that are no steps: their effects, the statuses of nodes, and the recovery.
+//! The explanatory lines between the steps of a counterexample: the effects of steps, the statuses of nodes,
+//! and the recovery.
 
 use std::{collections::BTreeMap, time::Duration};
 

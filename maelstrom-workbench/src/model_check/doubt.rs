@@ -1,4 +1,4 @@
-//! The diagnostics with which a model check explains why the absence of a counterexample proves nothing.
+//! Diagnostics that explain why a model check is inconclusive although it has found no counterexample.
 
 use std::fmt;
 

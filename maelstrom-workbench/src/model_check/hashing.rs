@@ -1,4 +1,5 @@
-//! Fast hashes for the tables of one search, and pinned ones for all that saved traces depend on.
+//! Hash functions: fast ones for the tables of one search, and stable ones for everything that saved traces
+//! depend on.
 
 use std::{
     collections::{HashMap, HashSet},

@@ -1,4 +1,4 @@
-//! The ids of which states consist. Each is an index into one table.
+//! The interned ids of which a state consists. Each is an index into one table.
 
 macro_rules! ids {
     ($($(#[$doc:meta])* $name:ident,)*) => {$(

@@ -1,4 +1,4 @@
-//! The table of all messages of a model check.
+//! The table in which all messages of a model check are interned.
 
 use std::{borrow::Cow, cell::OnceCell, collections::BTreeMap, sync::Arc};
 

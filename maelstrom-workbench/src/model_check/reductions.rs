@@ -1,4 +1,5 @@
-//! The reductions, which leave out states that no check could tell from others. A valid verdict rests on each of them.
+//! State-space reductions, which skip states that no check could distinguish from others. A valid verdict
+//! depends on each of them being sound.
 //!
 //! A search begins with all that its bounds allow, and checks their assumptions as it goes. After a [`Refutation`] it
 //! begins again without the refuted one. [`Bounds::without_reductions`] turns all five off, and replays, walks and the

@@ -1,4 +1,4 @@
-//! A model as a table: its reply to a request in one of its states, and its state after that.
+//! A model as a transition table, which maps a state and a request to the reply and the next state.
 
 use std::{collections::BTreeMap, rc::Rc};
 

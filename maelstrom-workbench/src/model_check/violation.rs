@@ -1,4 +1,4 @@
-//! What can be wrong in a state.
+//! The kinds of violations that the model checker can find in a state.
 
 use std::{fmt, rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Nodes that are programs. Only this layer starts a subprocess.
+//! Tests of nodes that are separate programs. Only this layer starts a subprocess.
 //!
 //! | module | job |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! A program in lock step in the model checker: searched, replayed, or opened in the step debugger.
+//! Model checking of a program in lock step: searches it, replays a trace, or opens it in the step debugger.
 //!
 //! Each restored state of a node gets its own process. Running many nodes in one process would be faster, but they
 //! would share statics, and a node's configuration need not be `Clone`.

@@ -1,4 +1,4 @@
-//! What a diagnosis adds to the report and the results of a failing run.
+//! The findings that a diagnosis adds to the report and the results of a failing run.
 
 use std::{fmt, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Everything that is written about a run.
+//! The output of a run: its HTML report and its result files.
 //!
 //! | module | job |
 //! | --- | --- |

@@ -1,4 +1,4 @@
-//! What a property sees of an operation that has succeeded.
+//! The view that a property has of an operation that has succeeded.
 
 use std::{any::type_name, fmt};
 

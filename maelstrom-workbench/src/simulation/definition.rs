@@ -1,4 +1,4 @@
-//! A test as the builder collects it, whatever the type of its node.
+//! The definition of a test that the builder collects, independent of the type of its node.
 
 use std::{
     any::TypeId,

@@ -1,4 +1,5 @@
-//! The guided phase of `find`: the tests that have it, and how its failure becomes a run.
+//! The feedback-guided fuzzing phase of `find`: which tests have it, and how a failure that it finds becomes
+//! a run.
 
 use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
 
@@ -24,8 +25,8 @@ use crate::{
     timed::strategy::PLAIN,
 };
 
-/// The steps of the guided phase for each call of the simulated runs. A step costs less than such a call, so this adds
-/// less than half to the time of a search.
+/// The number of fuzzing steps for each call of the simulated runs. A step costs less than such a call, so
+/// this adds less than half to the time of a search.
 const STEPS_PER_CALL: f64 = 0.6;
 /// The steps of a large service cost nearly as much as its simulated calls, so it gets fewer.
 const MAX_STEPS_PER_RUN: f64 = 200.0;

@@ -1,4 +1,4 @@
-//! Nodes that get virtual time and seeded entropy also when they ask the system.
+//! Gives nodes virtual time and seeded entropy even if they ask the operating system.
 //!
 //! A simulation turns interception on by passing a value, rather than with a Cargo feature. Cargo would enable a
 //! feature for every test in a workspace, and the linker drops a crate that no code refers to.

@@ -1,4 +1,5 @@
-//! Names that match nothing. A property that looks for one sees nothing, and so holds of any node.
+//! Detects names in a test that match nothing. A property that looks for such a name sees nothing, and so
+//! holds for any node.
 
 use std::{
     collections::BTreeMap,

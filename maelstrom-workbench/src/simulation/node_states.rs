@@ -1,4 +1,4 @@
-//! What a property sees of the nodes that are up.
+//! The view that a property has of the nodes that are up.
 
 use std::{
     any::TypeId,

@@ -1,4 +1,4 @@
-//! [`Simulation::assert_recorded`]: when a record is read, compared and written.
+//! Golden-file tests with [`Simulation::assert_recorded`]: when the file is read, compared and written.
 
 use std::{
     env, fs, io,
@@ -25,10 +25,10 @@ use crate::{
 
 const VARIABLE: &str = "MAELSTROM_RECORD";
 const MAX_MIB: u64 = 64;
-/// The search for series is as long as the guided phase after this many runs.
+/// The search for call sequences is as long as the fuzzing phase after this many runs.
 const RUNS: u64 = 400;
 
-/// Why a record is not written.
+/// Why a golden file is not written.
 enum Refusal {
     Text(String),
     Failure(Box<Report>),
@@ -130,7 +130,8 @@ impl TestDefinition {
         }
     }
 
-    /// Accepts what the node does in the file's series, and searches for series of the handlers that have no success there, or have lost calls.
+    /// Accepts the node's behaviour in the file's call sequences, and searches for new sequences for the
+    /// handlers that have no success there, or whose calls were dropped.
     fn record(
         &self,
         file: &mut GoldenFile,
@@ -215,7 +216,7 @@ fn read(path: &Path, records: bool) -> GoldenFile {
     }
 }
 
-/// Replaces the file at once, so that a full disk leaves the old record.
+/// Replaces the file atomically, so that a full disk leaves the old golden file intact.
 fn write(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).or_else(|_| path::absolute(path))?;
     if let Some(folder) = path.parent() {

@@ -1,4 +1,5 @@
-//! What a test demands of a restart: [`Simulation::check_restarts`], and the tests that can have it.
+//! [`Simulation::check_restarts`], which checks that a restart does not change a node's behaviour, and the
+//! tests that support it.
 
 use std::sync::Arc;
 

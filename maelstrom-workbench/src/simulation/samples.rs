@@ -1,4 +1,4 @@
-//! The samples of a load that are worth a search of their own.
+//! Deduplicates the samples of a load, so that the model checker searches only those that differ.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The strategies of a search one by one, so that a benchmark can tell what each adds.
+//! Runs the strategies of a search one at a time, so that a benchmark can measure what each adds.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Liveness properties that a trace can't judge, since it lacks what they wait for.
+//! Detects liveness properties that can't be judged on a trace, since the trace lacks the events that they
+//! wait for.
 //!
 //! A trace has any few operations of a load, or none, and need not have an upgrade. "A seat is sold" then fails for a
 //! correct node, too. The empty trace tells such a property from one like "all nodes agree".

@@ -1,4 +1,5 @@
-//! The options that a test sets in vain. Without a warning, a pass would seem to say more than it does.
+//! Warns of options that a test sets, but that have no effect. Without a warning, a pass would seem to say
+//! more than it does.
 
 use maelstrom_check::WORKLOAD_CHECKERS;
 

@@ -1,4 +1,4 @@
-//! Control runs, which tell whether a failure is due to the load of a run, and not to its nodes.
+//! Control runs, which determine whether a failure is caused by the load of a run rather than by its nodes.
 //!
 //! Properties and scenarios are written for the test's own load. A search varies that load, and shrinking takes it away. Then "a
 //! seat is sold" fails without any bug, and so does an invariant that requests uphold, as they renew a lease. With too much

@@ -1,5 +1,5 @@
-//! What a run reports to its search besides its verdict: the timers that its nodes set, and the moments at which `sometimes`
-//! properties became true.
+//! The feedback that a run gives to its search besides its verdict: the timers that its nodes set, and the
+//! moments at which `sometimes` properties became true.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! The errors of operations, counted.
+//! Counts the errors with which the operations of a history have ended.
 
 use std::{cmp::Reverse, collections::BTreeMap, fmt};
 

@@ -1,4 +1,4 @@
-//! Times in files: whole nanoseconds.
+//! Converts times to the whole nanoseconds in which files store them.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The body of a request, with a length or in chunks.
+//! Reads the body of an HTTP request, by its `Content-Length` or with chunked encoding.
 
 use std::io::{self, BufRead, Read};
 

@@ -1,4 +1,4 @@
-//! The requests of one connection, each within its time.
+//! Serves the requests of one HTTP connection, each with a timeout.
 
 use std::{
     io::{self, BufRead, BufReader, Read, Write},

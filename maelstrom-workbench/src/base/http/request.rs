@@ -1,4 +1,4 @@
-//! The head of a request, and whether it comes from this server's own user.
+//! Parses the head of an HTTP request, and checks that the request comes from this server's own user.
 
 use std::{
     io::{self, BufRead},

@@ -1,4 +1,4 @@
-//! A response, and how it is sent.
+//! HTTP responses, and how they are written to a connection.
 
 use std::{
     fmt::{self, Write as _},

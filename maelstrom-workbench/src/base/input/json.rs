@@ -1,4 +1,4 @@
-//! JSON whose parts know their lines, and in which no key is given twice.
+//! A JSON reader that keeps line numbers for error messages, and rejects duplicate keys.
 
 use std::{collections::BTreeMap, fmt};
 

@@ -1,4 +1,5 @@
-//! Files that people write, edit or paste: read within a limit, with errors that name the line and the cause.
+//! Readers for files that people write, edit or paste. They limit the size, and their errors name the line
+//! and the cause.
 
 mod file;
 mod json;

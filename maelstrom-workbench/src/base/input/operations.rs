@@ -1,4 +1,5 @@
-//! The operations that Maelstrom's workloads have. A checker would blame the node for any other.
+//! Validates operations against those that Maelstrom's workloads define. A checker would report any other
+//! operation as an error of the node.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! What copying and typing do to a text, and how a message quotes it.
+//! Helpers for typed or pasted text: they deal with invisible characters, and quote excerpts in error
+//! messages.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! What can happen to a node once and for all.
+//! Permanent changes of a node, such as an upgrade or the loss of its disk.
 
 /// A change of one node. Unlike other faults it has no end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

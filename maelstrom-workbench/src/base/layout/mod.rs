@@ -1,4 +1,4 @@
-//! What a cluster is made of, besides the names of its nodes: roles, versions, spare nodes and the kind of its links.
+//! The layout of a cluster: its roles, versions and spare nodes, and whether its links are ordered.
 
 mod change;
 mod reads;

@@ -1,4 +1,5 @@
-//! Which nodes are members of a running cluster, and in which version. Both schedulers follow these rules.
+//! Tracks which nodes are members of a running cluster, and which version each runs. Both schedulers follow
+//! these rules.
 
 use super::{Layout, NodeChange, role_of};
 

@@ -1,4 +1,5 @@
-//! Streams whose draws are dictated, so that all results of a random function can be enumerated.
+//! Random streams whose results the caller prescribes, so that all outcomes of a random function can be
+//! enumerated.
 
 use super::Stream;
 

@@ -1,4 +1,4 @@
-//! Random streams that are the same on every machine.
+//! Seeded random streams, which give the same numbers on every machine.
 //!
 //! A run has one seed. Each purpose (the times of operations, their contents, the times of faults, …) has its own
 //! stream, so that a change in one does not affect the others. The generator is `ChaCha8`, and nothing here uses

@@ -1,4 +1,4 @@
-//! The first step in which two runs differ, in words, with the usual causes.
+//! Describes the first step in which two runs differ, and lists the usual causes of nondeterminism.
 
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 

@@ -1,4 +1,4 @@
-//! A smaller run in words.
+//! The text that describes a shrunk run.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The kind of a run's failure.
+//! Classifies the failure of a run, so that shrinking can recognise the same failure in a smaller run.
 //!
 //! A shrunk run must have the first problem of the whole run, or else the anomaly that the whole run's checker has explained.
 //! Otherwise shrinking could end at a different bug.

@@ -1,4 +1,4 @@
-//! Shrinking: smaller runs that fail in the same way.
+//! Shrinking (test-case minimisation): finds a smaller run that fails in the same way.
 //!
 //! The operations and faults of a run are its [`Schedule`], which can be replayed with parts removed. Delta debugging finds
 //! the parts that a failure does not need: first faults and operations, in halves, quarters and so on down to single ones

@@ -1,4 +1,4 @@
-//! Other runs of the test that fail in the same way.
+//! Looks for other runs of the test that fail in the same way, and may shrink further.
 //!
 //! Without an early operation or fault, a protocol elects other leaders, and the later faults miss them. So a long run may not shrink,
 //! although only its last seconds matter. The same strategy often finds the failure again in a run that is short from the start.

@@ -1,4 +1,4 @@
-//! What a smaller run may leave out, so that only the bug makes it fail.
+//! Restricts what shrinking may remove, so that a smaller run fails only because of the original bug.
 
 use std::time::Duration;
 

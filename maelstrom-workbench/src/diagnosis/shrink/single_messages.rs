@@ -1,4 +1,5 @@
-//! Random faults of all links, and random latencies, written as the faults of the single messages that they have hit.
+//! Rewrites random link faults and random latencies as explicit faults of the individual messages that they
+//! have hit.
 //!
 //! A random fault hits the n-th message of a link. Once an operation is removed, that is another message, and the failure is
 //! gone. The fault of a single message stays with its message, and can itself be removed.

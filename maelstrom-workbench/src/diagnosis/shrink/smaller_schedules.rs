@@ -1,4 +1,4 @@
-//! Schedules with parts removed.
+//! Builds the candidates for shrinking: schedules with parts removed.
 
 use std::{collections::BTreeSet, time::Duration};
 

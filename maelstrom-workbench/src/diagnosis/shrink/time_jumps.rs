@@ -1,4 +1,5 @@
-//! Fewer and rounder jumps of time, so that a shrunk run says "7 days passed" about a timer of seven days.
+//! Shrinks jumps of time to fewer and rounder ones, so that a shrunk run says "7 days passed" about a timer
+//! of seven days.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Tries a read after a series, and gives each call its *checks*: hashes of what its reply shows.
+//! Tries a read after a call sequence, and rates each call by its *checks*: hashes of what its reply
+//! demonstrates.
 //!
 //! A read that has lost a condition shows that only where the data has an entry which the condition excludes. Two signs of such an entry
 //! are that another argument gives another reply, and that the last write has changed the reply.
@@ -104,7 +105,7 @@ impl Read<'_> {
         }
         add_contrasts(place, &mut probes);
 
-        // The series is there for its last change.
+        // The sequence was chosen for its last change.
         let is_change =
             |index: &usize| !effects[*index].writes.is_empty() || matches!(steps[*index], Step::Wait(_));
         if let Some(last) = (1..effects.len()).rfind(is_change) {

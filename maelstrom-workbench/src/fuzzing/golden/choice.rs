@@ -1,7 +1,8 @@
-//! Chooses few and short series that together show the basic features of a guided search.
+//! Chooses a few short call sequences that together cover the basic features that the fuzzer has found.
 //!
-//! The deepest features come first, since their series show many others. A refusal or a read then joins a series that already has
-//! the state for it. A series is kept only if all seeds give the same lines, so that one more random draw can't change it.
+//! The deepest features come first, since their sequences cover many others. A refused call or a read is then
+//! added to a sequence that already has the state for it. A sequence is kept only if all seeds give the same
+//! lines, so that one more random draw can't change it.
 //!
 //! A price or an age that grows with time keeps its form, and so is no feature. Each handler is therefore also tried after a wait.
 
@@ -38,7 +39,7 @@ pub(super) const SEED: u64 = 1 << 62;
 /// The second group has to confirm which values are random.
 const SEEDS_OF_LINES: [Range<u64>; 2] = [0..12, 12..24];
 const SEEDS_OF_LINKS: Range<u64> = 0..8;
-/// Nobody would review a longer series.
+/// The maximum cost of a sequence. Nobody would review a longer one.
 const MAX_COST: usize = 25;
 const MAX_JOINED_STEPS: usize = 14;
 /// The first shows a rate by the minute or the hour, and the second a rate by the day or the month.
@@ -56,7 +57,7 @@ struct Chosen {
     features: BTreeSet<Feature>,
 }
 
-/// Returns the series to add to the `known` ones. Each calls one of the `handlers`.
+/// Returns the sequences to add to the `known` ones. Each calls one of the `handlers`.
 pub(super) fn choose(
     subject: &Subject<'_>,
     search: &Fuzzer<'_>,

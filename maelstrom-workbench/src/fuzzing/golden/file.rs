@@ -1,4 +1,4 @@
-//! The text of a record. `docs/formats.md` specifies it.
+//! Parses and prints a golden file. `docs/formats.md` specifies the format.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,11 +40,11 @@ pub(crate) struct GoldenFile {
 
 #[derive(Debug)]
 pub(super) struct CallSequence {
-    /// Where it begins in the file, from 1.
+    /// The line at which the sequence begins in the file, from 1.
     pub(super) line: usize,
-    /// The first is its title.
+    /// The comments of the sequence. The first is its title.
     pub(super) comments: Vec<String>,
-    /// The first is the start of the node, which has no block.
+    /// The steps of the sequence. The first is the start of the node, which has no block.
     pub(super) steps: Vec<Step>,
     pub(super) blocks: Vec<Block>,
 }

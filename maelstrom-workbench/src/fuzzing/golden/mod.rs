@@ -47,7 +47,8 @@ use crate::harness::derived::Allowance;
 /// The number of seeds that have to give the same lines for a changed call sequence before it is accepted.
 const SEEDS_OF_CHANGE: u64 = 12;
 
-/// A series is replayed with more seeds only while it differs. Most have no random value, and need one.
+/// The numbers of seeds with which a sequence is replayed, for as long as it differs from the file. Most
+/// sequences have no random value, and need one seed.
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
 impl GoldenFile {
@@ -77,7 +78,7 @@ impl GoldenFile {
         ))
     }
 
-    /// Describes how the node differs from the record, if it does.
+    /// Describes how the node's behaviour differs from the golden file, if it does.
     pub(crate) fn difference(&self, subject: &Subject<'_>) -> Option<String> {
         let changed =
             self.sequences.iter().filter_map(|sequence| Some((sequence, sequence.changed(subject)?)));
@@ -152,7 +153,8 @@ impl GoldenFile {
         kinds
     }
 
-    /// Adds series that call these handlers, and show something that the record lacks. Returns warnings of what it has left out.
+    /// Adds sequences that call these handlers, and cover something that the golden file lacks. Returns
+    /// warnings about what was left out.
     pub(crate) fn add_sequences(
         &mut self,
         subject: &Subject<'_>,
@@ -170,7 +172,8 @@ impl GoldenFile {
         let known = self.sequences.len();
         self.sequences.extend(added);
 
-        // The titles come before the reads, which are not what a series is about. Series with twins get theirs afterwards.
+        // Titles are chosen before reads are added, since a sequence is not about its reads. Sequences with
+        // twins get their titles afterwards.
         titles::add(subject, &mut self.sequences, known);
         reads::add(
             subject,
@@ -222,7 +225,8 @@ impl CallSequence {
         commonest
     }
 
-    /// Returns the blocks with the writes that the file leaves out, if it leaves any out. Their earlier series may be gone.
+    /// Returns the blocks with the writes that the file leaves out, if it leaves any out. The earlier
+    /// sequence that had these writes may be gone.
     fn unabridged(&self, subject: &Subject<'_>) -> Option<Vec<Block>> {
         self.blocks.iter().any(|block| block.is_abridged).then_some(())?;
 

@@ -1,4 +1,4 @@
-//! Values and durations as a record has them.
+//! The notation of values and durations in a golden file.
 //!
 //! A value is JSON, but with spaces, and without quotation marks around the names of fields. A random value is `<ORIGIN>`. In memory that
 //! is a [link](crate::harness::derived::links), and other texts are escaped as in a schedule.

@@ -1,4 +1,4 @@
-//! The series that a record can't have, and the warnings that name their handlers.
+//! The call sequences that can't be stored in a golden file, and the warnings that name their handlers.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ pub(super) enum StepSource {
 pub(super) struct Omissions(BTreeSet<Omission>);
 
 impl Omission {
-    /// Blames the first step whose lines depend on the seed, if there is any.
+    /// Attributes the omission to the first step whose lines depend on the seed, if there is one.
     pub(super) fn of_chance(steps: &[Step], renderings: &[Renderings]) -> Option<Self> {
         steps[1..].iter().enumerate().find_map(|(index, step)| {
             let all = renderings.iter().flat_map(Renderings::all);

@@ -1,4 +1,5 @@
-//! The arguments with which a read is tried at the end of a series: mostly the series' own values, such as its names and ids.
+//! Chooses the arguments with which a read is tried at the end of a call sequence: mostly values from the
+//! sequence itself, such as its names and ids.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,8 @@ use crate::{
 /// These bound the calls of one handler after one series, and the values of a single field.
 const MAX_PROBES: usize = 32;
 const MAX_OWN_VALUES: usize = 6;
-/// As an offset, a limit or a threshold, these let through all, some or none of a series' few entries.
+/// Numbers that select all, some or none of a sequence's few entries when they are used as an offset, a limit
+/// or a threshold.
 const NUMBERS: [i128; 3] = [0, 100, 1];
 
 /// The numbers and texts in the calls of a series that have had an effect, the latest first.

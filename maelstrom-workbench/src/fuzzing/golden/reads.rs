@@ -1,6 +1,7 @@
-//! Ends the series with reads on their own values.
+//! Appends reads to the call sequences of a golden file, with arguments from the sequence itself.
 //!
-//! All reads after all series would be too many to review. So only the calls with the most new [checks](super::checks) are kept.
+//! Every read after every sequence would be too much to review. So only the calls with the most new
+//! [checks](super::checks) are kept.
 
 use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 
@@ -20,7 +21,8 @@ use crate::{
     harness::derived::calls::Call,
 };
 
-/// Titles and reads may make the series so many percent longer than they are with all their writes. Only essential reads go beyond that.
+/// The percentage by which titles and reads may lengthen the sequences, compared with their length with all
+/// writes. Only essential reads exceed it.
 const GROWTH_PERCENT: usize = 12;
 /// These bound the search for twins of one read: the states in which it is called, those that get twins, and the twins of each.
 const MAX_STATES: usize = 100;
@@ -30,15 +32,15 @@ const MAX_TWINS: usize = 4;
 /// What a recording adds to a file.
 #[derive(Clone, Copy)]
 pub(super) struct Scope<'s> {
-    /// The number of series that the file already had. They come first.
+    /// The number of sequences that the file already had. They come first.
     pub(super) known: usize,
-    /// The handlers without a success in those series, which get only these reads.
+    /// The handlers without a success in those sequences. Only reads by these handlers are added to them.
     pub(super) unread: &'s BTreeSet<String>,
-    /// The handlers that may get new series.
+    /// The handlers that may get new sequences.
     pub(super) handlers: &'s BTreeSet<String>,
 }
 
-/// Appends reads to the series, and may add series with twins.
+/// Appends reads to the sequences, and may add sequences with twins.
 pub(super) fn add(
     subject: &Subject<'_>,
     search: &Fuzzer<'_>,

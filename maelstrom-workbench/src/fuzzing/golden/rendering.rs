@@ -1,4 +1,4 @@
-//! The lines of a series: each step, with its replies and its writes.
+//! Renders a call sequence as lines of text: each step, with its replies and its writes.
 //!
 //! They leave out what a harmless edit changes: the order of fields and of writes, the texts of errors, the names of events, the
 //! values of random draws, and the time at which a timer was set.
@@ -23,7 +23,7 @@ use crate::{
     harness::derived::forms::mix,
 };
 
-/// A step, and what it has brought about.
+/// The lines of one step and its effects.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Block {
     pub(super) step: String,

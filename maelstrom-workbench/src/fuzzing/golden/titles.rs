@@ -1,4 +1,5 @@
-//! The title of a series, such as `pay after hand_in`. It is a comment, so a person may reword it.
+//! Generates the title of a call sequence, such as `pay after hand_in`. It is a comment, so a person may
+//! reword it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,7 +71,7 @@ fn is_change(sequence: &CallSequence, block: usize) -> bool {
     !matches!(sequence.steps[block + 1], Step::Call(_)) || sequence.blocks[block].has_details()
 }
 
-/// Tells series with the same topic apart, by what their main step writes.
+/// Distinguishes sequences with the same topic by what their main step writes.
 fn outcome(subject: &Subject<'_>, sequence: &CallSequence) -> Option<String> {
     let effects = replay(subject, SEED, &sequence.steps);
     let writes = &effects.get(main_block(sequence)? + 1)?.writes;

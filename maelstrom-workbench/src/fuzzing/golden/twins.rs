@@ -1,4 +1,5 @@
-//! Repeats the writes of a series with other keys. The shortest series has one user, and can't show that a read keeps two users apart.
+//! Repeats the writes of a call sequence with other keys; such a repeated call is a *twin*. The shortest
+//! sequence has only one user, and can't show that a read keeps two users apart.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

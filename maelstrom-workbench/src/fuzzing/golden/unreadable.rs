@@ -1,4 +1,5 @@
-//! The calls of a record that the node can no longer read, as after a parameter was renamed. Accepted as errors, they would test nothing.
+//! Finds the calls in a golden file that the node can no longer deserialize, as after a parameter was
+//! renamed. If they were recorded as errors, they would test nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,7 @@ use crate::{
     harness::derived::mismatches::mismatch,
 };
 
-/// What a record has lost.
+/// The calls and sequences that were dropped from a golden file.
 #[derive(Default)]
 pub(crate) struct Dropped {
     /// The node's handlers that the lost calls have tested.

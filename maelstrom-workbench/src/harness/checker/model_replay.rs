@@ -1,4 +1,4 @@
-//! A model that gets the operations of a history one after another, in the order in which they began.
+//! Replays the operations of a history on a model, one after another, in the order in which they began.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a derived test without a failure has not tested.
+//! Reports what a derived test has left untested, if it has found no failure.
 //!
 //! The verdict is unknown if the test has exercised nothing, or if a hint would surely get it further. Whatever else a correct node could
 //! also do is a warning, with the line that silences it. A short test has gaps whatever its node does, so they share one line.

@@ -1,4 +1,4 @@
-//! The calls of a derived load in one run.
+//! Generates the calls of a derived load in one run.
 //!
 //! Among many handlers, independent calls seldom get through a series such as `checkout`, `pay`, `ship` and `refund`. So some calls
 //! are *follow-ups*: they take the values of a recent call, preferably of a handler that seldom succeeds, to a handler that suits them.

@@ -1,4 +1,4 @@
-//! Common formats of texts, for the types and the handlers that refuse a plain letter.
+//! Common string formats, for the types and the handlers that reject a plain letter.
 
 /// Patterns, and the words in a field's name that suggest them. `*`, `^` and `?` stand for a letter, a capital and a digit, and `%` for a date.
 const FORMATS: [(&[&str], &[&str]); 22] = [

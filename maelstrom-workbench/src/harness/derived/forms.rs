@@ -1,4 +1,5 @@
-//! The rough form of a value: signs, lengths up to two, and the node's own words, such as the names of fields and variants.
+//! Hashes the rough form of a value: signs, lengths up to two, and the node's own words, such as the names of
+//! fields and variants.
 //!
 //! Two replies of one form have probably come from the same branch of their handler. Names and ids make no difference.
 

@@ -1,4 +1,5 @@
-//! What a test says about its derived load: the values of some fields, the handlers to skip, and what the node may do.
+//! The hints that a test gives to its derived load: the values of some fields, the handlers to skip, and what
+//! the node is allowed to do.
 
 use std::{
     cell::RefCell,

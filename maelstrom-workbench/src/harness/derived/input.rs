@@ -1,4 +1,5 @@
-//! The deserializer from which a parameter's type reads, and the error in which the type says what it wants instead.
+//! A probing `Deserializer` for a parameter's type, whose error reveals what the type expects instead of the
+//! given input.
 
 use std::{
     collections::BTreeMap,

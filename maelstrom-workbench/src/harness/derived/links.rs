@@ -1,4 +1,4 @@
-//! Links from a request to the reply of an earlier call.
+//! Links: arguments of a request that refer to a value in the reply to an earlier call.
 //!
 //! A node gives out other ids when shrinking has removed calls. So a schedule numbers its calls in the field `@call`, and has
 //! `"@44/job/id|7"` in place of such an id: `job.id` of the reply to call 44, or else 7. Any other text that

@@ -1,4 +1,5 @@
-//! The short texts and the numbers in a node's source, with which its handlers may compare their arguments.
+//! The dictionary of a derived load: the short strings and the numbers in a node's source, with which its
+//! handlers may compare their arguments.
 //!
 //! The files are read when the test begins, so no program contains them. Tests are left out, or pasting the line that reproduces a run
 //! would change that run.

@@ -1,4 +1,4 @@
-//! The numbers and texts of earlier calls, which later calls use again.
+//! Remembers the numbers and strings of earlier calls, so that later calls can reuse them.
 
 use std::{fmt::Write, rc::Rc};
 

@@ -1,4 +1,5 @@
-//! The calls of a saved schedule that the node no longer understands. Its replay would pass without having tested anything.
+//! Finds the calls of a saved schedule that no longer match the node's handlers. A replay with such calls
+//! would pass without having tested anything.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The load that is derived from a node's handlers.
+//! The derived load: random calls that are generated from the signatures of a node's handlers.
 //!
 //! | when | module | job |
 //! | --- | --- | --- |

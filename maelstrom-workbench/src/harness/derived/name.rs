@@ -1,4 +1,5 @@
-//! The names of fields, which tell what kind of value is wanted, and which earlier values may be meant.
+//! Heuristics on the names of fields, which suggest what kind of value is expected, and which earlier values
+//! may be meant.
 
 use super::formats::Format;
 use crate::base::random::hash;

@@ -1,4 +1,4 @@
-//! What the runs of a derived test have shown of each handler.
+//! Collects the outcomes of each handler over the runs of a derived test.
 
 use std::collections::{BTreeMap, BTreeSet};
 

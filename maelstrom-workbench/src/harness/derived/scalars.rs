@@ -1,4 +1,4 @@
-//! The numbers, texts and booleans that a type reads, found by trying samples.
+//! Finds the numbers, strings and booleans that a type accepts, by trying samples.
 
 use super::{
     formats::{Format, SUFFIXES, short_texts},

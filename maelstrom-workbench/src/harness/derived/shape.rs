@@ -1,4 +1,4 @@
-//! The values that a parameter's type reads.
+//! Shapes, which describe the values that a parameter's type can be deserialized from.
 
 use std::collections::BTreeSet;
 

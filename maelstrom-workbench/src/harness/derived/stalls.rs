@@ -1,4 +1,5 @@
-//! Handlers that stop answering. Nearly each run of a derived test has faults, so a stall is looked for between them.
+//! Detects handlers that stop answering. Nearly every run of a derived test has faults, so it looks for a
+//! stall between them.
 //!
 //! A stall is no failure, because a correct handler may wait for something that no drawn call brings about.
 

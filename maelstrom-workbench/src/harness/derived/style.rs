@@ -1,4 +1,4 @@
-//! New values, in a style that is drawn once for each run.
+//! Generates new argument values, in a style that is drawn once for each run.
 //!
 //! Calls only meet if they use few names and similar numbers. No one pool or scale suits all services, so they differ between runs.
 

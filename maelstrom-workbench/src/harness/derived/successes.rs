@@ -1,4 +1,5 @@
-//! The successful replies of one handler, and whether all of them say no.
+//! Collects the successful replies of one handler, and detects whether all of them are negative answers, such
+//! as "denied".
 //!
 //! A handler can refuse without an error: with `false`, with `None`, or with a variant. Only names tell `allowed: false` from
 //! `truncated: false`, and `Refused` from `Accepted`. So all that follows from them is a warning.

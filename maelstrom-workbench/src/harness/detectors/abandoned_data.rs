@@ -1,4 +1,4 @@
-//! Stored data that an upgrade leaves without an owner.
+//! Detects stored data that the new version of a node no longer uses after an upgrade.
 //!
 //! A version *abandons* the data of a field or a part that an earlier version declares, if it does not declare it, and its start neither
 //! reads nor removes it. So a rollback abandons nothing, and neither does a node that only uses `ctx.storage()`.

@@ -1,4 +1,4 @@
-//! The faults that had no effect in any of several runs.
+//! Finds the faults that had no effect in any of several runs.
 
 use crate::harness::record::{Diagnostic, DiagnosticKind, Run};
 

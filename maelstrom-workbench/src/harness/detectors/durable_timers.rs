@@ -1,4 +1,4 @@
-//! Durable timers that keep failing, or whose event never ran. No client learns of either.
+//! Detects durable timers that keep failing, or whose event never ran. No client learns of either.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! Faults that a test asked for, and that had no effect. A pass says nothing about them.
+//! Detects faults that a test asked for, but that had no effect. A pass says nothing about them.
 //!
 //! A nemesis is unused if none of its steps had an effect. A step of a scenario or of a schedule counts by itself.
 

@@ -1,4 +1,5 @@
-//! Whether the nodes of a test have done anything but start. If not, its properties were never tried, and its verdict is unknown.
+//! Detects a test whose nodes have done nothing but start. Its properties were never exercised, so its
+//! verdict is unknown.
 
 use std::{
     mem,

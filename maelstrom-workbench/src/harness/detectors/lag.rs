@@ -1,4 +1,5 @@
-//! Whether a run kept up with the clock. On an overloaded machine, latencies and time-outs are not those of the nodes.
+//! Detects a real-time run that fell behind the clock. On an overloaded machine, latencies and timeouts say
+//! nothing about the nodes.
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Whether the replies of a test show that its one-way messages have an effect.
+//! Checks whether the replies in a test show that its one-way messages have an effect.
 //!
 //! Such a message may be lost, so each history of a node that ignores all of them is valid.
 

@@ -1,4 +1,5 @@
-//! The errors with which services have answered. A node that retries for ever shows nothing else of them.
+//! Collects the errors with which services have answered. If a node retries for ever, they would not show
+//! otherwise.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! The time for which the runtime has held back the first messages of nodes. It is no fault, but can look like one.
+//! Reports the time for which the runtime has held back the first messages of nodes. That delay is not a
+//! fault, but can look like one.
 
 use std::{collections::BTreeMap, time::Duration};
 

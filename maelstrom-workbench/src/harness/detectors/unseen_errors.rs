@@ -1,4 +1,5 @@
-//! Errors within nodes that no client need learn of. They change no verdict, but often explain a failure.
+//! Collects errors within nodes that may never reach a client. They change no verdict, but often explain a
+//! failure.
 //!
 //! They are recognised by their text, because a separate program offers nothing else: log lines with a known beginning,
 //! and errors 10 and 12 between nodes whose body starts with `type`.

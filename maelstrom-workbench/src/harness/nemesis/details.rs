@@ -1,4 +1,5 @@
-//! The details of a step as JSON: all that a schedule needs to repeat it, beside its name.
+//! The JSON form of a nemesis step's parameters: everything besides its name that a schedule needs to replay
+//! it.
 
 use super::{
     BlockedLinks, Fault, FaultKind, LinkFault, LinkFaultKind, MessageFault, PartitionKind, TimeJump,

@@ -1,4 +1,4 @@
-//! Faults drawn from the seed. Each kind has its own random streams.
+//! Generates faults from the seed. Each kind has its own random streams.
 
 use std::{ops::Range, time::Duration};
 

@@ -1,4 +1,5 @@
-//! Whether faults fit a cluster. One that can't happen would let a test pass that has tested nothing.
+//! Checks that a test's faults are possible in its cluster. With an impossible fault, a test would pass
+//! without having tested anything.
 
 use std::{collections::BTreeSet, fmt};
 

@@ -1,4 +1,4 @@
-//! Faults of links besides partitions.
+//! Link faults other than partitions.
 
 use std::time::Duration;
 

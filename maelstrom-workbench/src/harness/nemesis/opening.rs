@@ -1,4 +1,4 @@
-//! The first periods of a fault of nodes in a short run.
+//! The timing of the first node faults in a short run.
 //!
 //! Maelstrom begins a fault at once, and draws each period without regard to the time limit. That suits faults of the network.
 //! But a short run would often have only one kill, before there is anything to lose, and no time with the node up.

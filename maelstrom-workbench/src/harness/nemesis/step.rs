@@ -1,4 +1,4 @@
-//! One step of a nemesis, as schedules have it.
+//! One step of a nemesis, as it is stored in a schedule.
 
 use std::time::Duration;
 

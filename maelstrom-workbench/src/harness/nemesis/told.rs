@@ -1,4 +1,4 @@
-//! The faults of a run as steps of its story, for the terminal and for the report.
+//! Describes the faults of a run as steps of its story, for the terminal and for the report.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! The `Debug` texts of several nodes, abridged together.
+//! Abridges the `Debug` output of several nodes together.
 //!
 //! The rule: **abridge what nodes share, never what differs.** Entries in which nodes conflict are shown first, and then entries that only
 //! some nodes have. If there are very many of either, the first conflict and the latest entries stand for the rest.

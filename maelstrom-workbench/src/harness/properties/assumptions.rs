@@ -1,5 +1,5 @@
-//! What an assumption means. A run or a trace ends at the first moment at which one does not hold, and nothing from that moment on is judged.
-//! The test has no verdict if too little is left.
+//! The semantics of assumptions. A run or a trace ends at the first moment at which an assumption does not
+//! hold, and nothing from that moment on is judged. The test has no verdict if too little is left.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

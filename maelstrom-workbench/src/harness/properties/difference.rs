@@ -1,4 +1,4 @@
-//! What differs between two values, read from their `Debug` texts.
+//! Computes the difference between two values from their `Debug` output.
 //!
 //! A text without brackets and commas is shown around its first difference.
 

@@ -1,4 +1,4 @@
-//! What a property remembers between steps.
+//! The state that a property keeps between steps.
 
 use std::{
     any::Any,

@@ -1,7 +1,8 @@
 //! Invariants, liveness and reachability properties of a cluster.
 //!
-//! A scheduler shows the [`Monitor`] a [`ClusterSnapshot`] at the start, and after all that can change one. It keeps the
-//! [`Memory`] of each property, since only it knows which scenes belong to one run.
+//! A scheduler passes the [`Monitor`] a [`ClusterSnapshot`] at the start, and after everything that can
+//! change the cluster. The scheduler keeps the [`Memory`] of each property, since only it knows which
+//! snapshots belong to one run.
 //!
 //! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
 //! which sees messages instead of scenes.

@@ -1,4 +1,4 @@
-//! What a scheduler shows to properties.
+//! The snapshot of a cluster that a scheduler passes to properties.
 
 use std::{any::Any, time::Duration};
 

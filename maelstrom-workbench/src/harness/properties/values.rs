@@ -1,4 +1,4 @@
-//! The values by which a property says why it does not hold.
+//! The values that a property attaches to a violation, to explain why it does not hold.
 
 use maelstrom::driver_api::collect_values;
 

@@ -1,4 +1,4 @@
-//! A property that does not hold, and the moment since which.
+//! Property violations: which property does not hold, and since when.
 
 use std::{error::Error, fmt, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The clock of explanations.
+//! Converts the times of a run to the history's clock, which all explanations use.
 //!
 //! Problems, messages and states are recorded with the time since the run began. Operations and faults have the time since
 //! the history began, after the nodes' start-up. An explanation gives all its times by the history's clock.

@@ -1,4 +1,4 @@
-//! Nodes that went on while a partition separated them from a majority.
+//! Finds nodes that kept acknowledging operations while a partition separated them from a majority.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! Restores the facts of a stored run.
+//! Reconstructs the typed faults and diagnostics of a run that was loaded from files.
 //!
 //! Files have faults only as entries of the history. Folders of earlier releases also lack the kinds of diagnostics, which
 //! are then inferred from their texts. A run that is made here has its facts as types from the beginning.

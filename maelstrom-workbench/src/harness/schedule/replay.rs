@@ -1,4 +1,4 @@
-//! Whether a test can replay a schedule as it is written.
+//! Checks that a test can replay a schedule as it is written.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

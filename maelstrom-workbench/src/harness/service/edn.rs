@@ -1,4 +1,4 @@
-//! Values in Clojure's notation, for the texts of errors.
+//! Prints values as EDN, Clojure's data notation, for the texts of errors.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The contents of services as entries that outlast a run.
+//! Saves and restores the contents of services, so that they persist from one run to the next.
 
 use super::{Answer, Service, lin_kv::LinKv, lin_tso::LinTso, lww_kv::LwwKv, seq_kv::SeqKv};
 use crate::{Value, harness::reply::type_of};

@@ -1,4 +1,4 @@
-//! How hard the faults of a schedule are on its cluster.
+//! Measures how intense the faults of a schedule are for its cluster.
 //!
 //! Removing something from a schedule can make the rest harder: the kill of one node of three becomes the kill of the only node, a
 //! shorter wait leaves no time to recover, and without a `join` a `leave` takes the majority away.

@@ -1,4 +1,4 @@
-//! The load that a test could have made, by its number of operations and by its rate.
+//! The limits of the load that a test could have generated: its number of operations and its rate.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! What a test allows: the kinds of faults, their targets and recovery, the bound on delay, the load, and changes of nodes.
+//! The fault model that a test allows: the kinds of faults, their targets and recovery times, the bound on
+//! delay, the load, and changes of nodes.
 //!
 //! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
 //! runs of strategies, the runs that look for a turning point, and the smaller runs of shrinking, which [`FaultIntensity`] compares.

@@ -1,4 +1,4 @@
-//! Operations in a node's own types.
+//! Operations that use a node's own Rust types, rather than those of a Maelstrom workload.
 
 use std::sync::Arc;
 

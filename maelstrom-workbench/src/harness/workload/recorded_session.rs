@@ -1,4 +1,5 @@
-//! A session that tells the history which requests its operations have sent, since evidence is counted by those.
+//! A session that records in the history which requests its operations have sent, since evidence is counted
+//! by request.
 
 use std::collections::BTreeMap;
 

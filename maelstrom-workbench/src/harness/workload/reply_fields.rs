@@ -1,4 +1,4 @@
-//! Takes the fields out of a reply, or says what is wrong with it.
+//! Extracts the fields of a reply, or describes what is wrong with it.
 
 use maelstrom_check::__private::abridged;
 

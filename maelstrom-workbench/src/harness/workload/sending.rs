@@ -1,4 +1,4 @@
-//! How a client sends an operation of a load, if not as one request with the test's timeout.
+//! Options for sending an operation of a load, if it is not one request with the test's timeout.
 //!
 //! It is a field of the operation's value, so that a schedule has it and replays it. Neither the request nor the history has
 //! that field.

@@ -1,4 +1,4 @@
-//! What a client sends, and the state that it keeps between requests.
+//! Client sessions: the requests that a client sends, and the state that it keeps between them.
 
 use std::{collections::BTreeMap, fmt};
 

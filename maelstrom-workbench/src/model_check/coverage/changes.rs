@@ -1,4 +1,4 @@
-//! What a search covered of upgrades, lost disks and changes of membership.
+//! Reports which upgrades, disk losses and membership changes a model check has covered.
 
 use std::{collections::BTreeSet, fmt::Write as _};
 

@@ -1,4 +1,4 @@
-//! What a search covered: exhaustively, by samples, or not at all.
+//! Reports what a model check has covered exhaustively, by samples, or not at all.
 //!
 //! Whatever the search tries with only one value, such as the jitter of a timer, is listed as sampled.
 

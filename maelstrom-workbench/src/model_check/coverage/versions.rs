@@ -1,4 +1,5 @@
-//! The evidence for each kind of node: what one version or role has served says nothing about another.
+//! Collects evidence for each version and role separately, since the requests that one has served say nothing
+//! about another.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! The links that are cut: those of the nodes that a person has isolated, and those of a partition that the timed run has left.
+//! The links that are cut in the step debugger: those of the nodes that the user has isolated, and those of a
+//! partition that remains from the timed run.
 //!
 //! A trace knows no partitions. So a cut is a part of the [`Place`], and all that gets into a trace is the loss of each message.
 

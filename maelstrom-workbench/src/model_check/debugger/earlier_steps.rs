@@ -1,4 +1,5 @@
-//! What happened in the timed run that the step debugger continues. Nobody chose these steps, so there is no way back to them.
+//! Lists what happened in the timed run before the step debugger took over. The user has not chosen these
+//! steps, and can't go back to them.
 
 use maelstrom_check::__private::CompactSort;
 

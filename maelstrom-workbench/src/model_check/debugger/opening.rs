@@ -1,4 +1,5 @@
-//! Where the step debugger opens: at a trace, or shortly before the last step that the failure of a timed run needs.
+//! Chooses where the step debugger opens: at a trace, or shortly before the last step that the failure of a
+//! timed run needs.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The times at which the step debugger may leave a failing timed run. All times are by the journal's clock.
+//! The times at which the step debugger may take over a failing timed run. All times are by the journal's
+//! clock.
 
 use std::time::Duration;
 

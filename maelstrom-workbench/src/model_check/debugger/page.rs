@@ -1,4 +1,5 @@
-//! The page of one point: the report of the run up to it, and the controls for the next step.
+//! The debugger's page for one point of a trace: the report of the run up to that point, and the controls for
+//! the next step.
 
 use std::path::Path;
 

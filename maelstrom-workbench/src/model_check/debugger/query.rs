@@ -1,4 +1,4 @@
-//! The debugger's addresses, such as `?at=3&cut=0.2&step=1`: a place, and what to do there.
+//! The debugger's URL queries, such as `?at=3&cut=0.2&step=1`, which name a point and an action there.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

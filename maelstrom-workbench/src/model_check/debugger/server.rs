@@ -1,4 +1,4 @@
-//! Serving the step debugger on loopback, and keeping its branches in files.
+//! Serves the step debugger on loopback, and saves its branches in files.
 
 use std::{
     env, fmt, fs,

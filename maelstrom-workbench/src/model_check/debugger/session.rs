@@ -1,4 +1,4 @@
-//! What a person can do with a cluster in the step debugger.
+//! A session of the step debugger: the actions that a user can perform on a cluster.
 
 use std::{fmt, rc::Rc};
 

@@ -1,4 +1,4 @@
-//! The way from the debugger's first point to the failure of the test, which a person can follow.
+//! The path from the debugger's first point to the failure of the test, which the user can follow.
 
 use std::time::Duration;
 

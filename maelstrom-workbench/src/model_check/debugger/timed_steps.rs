@@ -1,4 +1,4 @@
-//! The rest of a timed run as steps of the debugger.
+//! Converts the rest of a timed run to steps of the debugger.
 //!
 //! The translation is approximate, because the debugger's steps take no time. Whoever uses it has to check the result.
 

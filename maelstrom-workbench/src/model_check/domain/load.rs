@@ -1,4 +1,4 @@
-//! Runs a load with chosen results of its draws.
+//! Runs a load with prescribed results for its random draws.
 
 use std::{collections::BTreeSet, time::Duration};
 

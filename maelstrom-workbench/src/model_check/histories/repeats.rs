@@ -1,4 +1,4 @@
-//! Types of requests that are served once, and then only fail.
+//! Detects types of requests that succeed once, and then only fail.
 //!
 //! A search has no share of failed requests, since it tries each order once. This is what "nearly always" means for short traces.
 

@@ -1,4 +1,5 @@
-//! The summary of a history of calls: all that decides how it can go on, and whether that is linearizable.
+//! Summarises a history of calls to the facts that determine how it can continue, and whether the result is
+//! linearizable.
 //!
 //! An operation that has ended matters only through the states that the model can be in. So of the histories with one summary,
 //! the first stands for all.

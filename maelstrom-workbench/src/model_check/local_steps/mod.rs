@@ -1,4 +1,4 @@
-//! The table of local steps: what one participant does in one of its states with one input.
+//! The cache of local steps: what one participant does in one of its states with one input.
 //!
 //! A participant can't be cloned. One that rests in a state moves on with the first new step from there. For
 //! further ones it is rebuilt, by repeating the inputs that led to the state.

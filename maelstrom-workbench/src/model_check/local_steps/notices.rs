@@ -1,4 +1,5 @@
-//! What a node has reported in any step, and a verdict without a counterexample has to mention.
+//! Collects the notices that nodes have reported in any step, which a verdict without a counterexample has to
+//! mention.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Participants that are kept running, each in another state.
+//! A pool of running participants, each in a different state.
 
 use std::collections::VecDeque;
 

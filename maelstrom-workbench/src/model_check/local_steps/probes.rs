@@ -1,4 +1,5 @@
-//! Probes of merged states: does a participant that takes a merge then do what the table says?
+//! Probes of merged states, which check that a participant behaves as the table of local steps predicts after
+//! its state was merged with another.
 //!
 //! A probe rebuilds the participant, takes a merge, and goes on through known steps. Unlike the table it
 //! stays the same participant, so all that its fingerprint omits adds up.

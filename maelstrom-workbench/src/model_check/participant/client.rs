@@ -1,4 +1,4 @@
-//! A client: a future that calls nodes. The replies that it got identify its state.
+//! A client in the model checker: a future that calls nodes. The replies that it got identify its state.
 
 use std::{rc::Rc, task::Poll, time::Duration};
 

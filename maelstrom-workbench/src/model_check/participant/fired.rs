@@ -1,4 +1,4 @@
-//! What the timers of a node have done in a step, which no message of a trace shows.
+//! Records what the timers of a node have done in a step, which the messages of a trace don't show.
 
 use maelstrom::{driver_api::notice::Notice, engine::Output};
 

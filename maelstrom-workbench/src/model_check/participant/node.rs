@@ -1,4 +1,4 @@
-//! A node with a clock and a disk of its own.
+//! A node in the model checker, with its own clock and disk.
 //!
 //! Its clock stands still unless it waits for a timer. After a step that has read it, it advances by a tick.
 

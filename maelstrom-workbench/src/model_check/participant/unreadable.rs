@@ -1,4 +1,5 @@
-//! What a node can't read of another role or version, by the rules of [`unreadable`](crate::harness::unreadable).
+//! Detects data of another role or version that a node can't deserialize, by the rules of
+//! [`unreadable`](crate::harness::unreadable).
 
 use std::cell::RefCell;
 

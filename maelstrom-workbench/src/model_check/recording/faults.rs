@@ -1,4 +1,4 @@
-//! What a recording has to know of its faults: which still last, and which node one has just hit.
+//! Tracks the faults of a recorded trace: which are still active, and which node has just been hit.
 
 use super::{STEP_TIME, TraceRecording};
 use crate::{

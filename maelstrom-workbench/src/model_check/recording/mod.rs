@@ -1,4 +1,4 @@
-//! A path through the state space as a [`Run`], for checkers and reports.
+//! Records a path through the state space as a [`Run`], for checkers and reports.
 //!
 //! A trace has no times and no processes. This gives each step a millisecond and each operation a process,
 //! and leaves the entries to the [`Recorder`].

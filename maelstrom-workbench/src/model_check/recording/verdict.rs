@@ -1,4 +1,4 @@
-//! The check of a recorded trace.
+//! Computes the verdict on a recorded trace.
 //!
 //! A trace can end at any step, so it needs no share of successful operations: the search as a whole needs
 //! [evidence](crate::model_check::histories::Evidence). Of the rule for verdicts, what concerns

@@ -1,4 +1,4 @@
-//! The audit of merged states: do states that look equal behave equally?
+//! Audits merged states: checks that states with equal fingerprints also behave equally.
 //!
 //! Nothing tells whether a node's `Debug` shows all of it. So a search that has relied on it is repeated
 //! without merging, which settles the matter if it ends soon. Otherwise every merge is

@@ -1,4 +1,5 @@
-//! The search from one initial state: breadth first, with random walks beside it once that grows large.
+//! The search from one initial state: breadth first, with random walks in parallel once the state space grows
+//! large.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},

@@ -1,4 +1,4 @@
-//! A model check from its setup to its result.
+//! Runs a model check, from its setup to its result.
 //!
 //! A [`pass`] gives each set of client scripts a [`job`]: a [breadth-first search](bfs), and if that grows
 //! large, [random walks](random_walk), of which a failing one is [shrunk](shrink). The first pass merges as many

@@ -1,4 +1,4 @@
-//! A second search with one clock, after a search in which each node has a clock of its own.
+//! A second search in which all nodes share one clock, after a search in which each node has its own.
 //!
 //! Free clocks have to allow all that one clock allows. But a node's own clock moves only with its timers, so a node without timers
 //! never sees a lease expire.

@@ -1,4 +1,5 @@
-//! After a search that could not finish: the greatest smaller bounds that are searched completely in the time that is left.
+//! After a search that could not finish, finds the greatest smaller bounds that can be searched completely in
+//! the remaining time.
 
 use super::{Plan, search};
 use crate::model_check::{Bounds, Exploration, trace::Origin, watch::Watch};

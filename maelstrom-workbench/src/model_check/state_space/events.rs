@@ -1,4 +1,4 @@
-//! The events by which traces name actions.
+//! Converts between actions and the events by which traces name them.
 
 use std::mem::discriminant;
 

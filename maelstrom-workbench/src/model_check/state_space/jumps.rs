@@ -1,4 +1,4 @@
-//! The states within a jump of the one clock, which only assumptions see.
+//! The intermediate states while the shared clock advances, which only assumptions see.
 //!
 //! With one clock, a timer fires the earlier timers of other nodes in the same step. An assumption has to end the trace if it is false between
 //! them. So the clock first advances from one such timer to the next. That uses up no bound, and no property sees these states. Hence an assumption that

@@ -1,5 +1,5 @@
-//! What follows the last step of a trace, and what is known from earlier recoveries. A [fair run](super::fair_run)
-//! performs them.
+//! The recovery that follows the last step of a trace, and the cached results of earlier recoveries. A
+//! [fair run](super::fair_run) performs them.
 
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! Choices as the steps of a trace, and back.
+//! Converts choices to the steps of a trace, and back.
 
 use std::{error::Error, fmt};
 

@@ -1,4 +1,4 @@
-//! The lines of a trace as people type or paste them.
+//! Normalises the lines of a trace that were typed or pasted by hand.
 
 use std::mem;
 

@@ -1,4 +1,4 @@
-//! When a signal ends a step of a program in lock step.
+//! Decides when a signal interrupts a step of a program in lock step.
 //!
 //! What is nearly done may finish, so that the reruns for a report still work after Ctrl-C.
 

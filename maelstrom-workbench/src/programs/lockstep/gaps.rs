@@ -1,4 +1,5 @@
-//! What the programs of a run do that a simulation does not cover, apart from the differences from tokio.
+//! Warnings about behaviour of a run's programs that a simulation does not cover, apart from the differences
+//! from tokio.
 
 use std::cell::Cell;
 

@@ -1,4 +1,4 @@
-//! The handlers that the processes of a run have not run yet, as they tell it.
+//! Collects the handlers that the processes of a run report as not having run yet.
 
 use std::{cell::RefCell, collections::BTreeSet, process::Command, rc::Rc};
 

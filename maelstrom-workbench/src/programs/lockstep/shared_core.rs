@@ -1,4 +1,4 @@
-//! Keeps a run's thread and its programs on one core.
+//! Pins a run's thread and its programs to one CPU core.
 //!
 //! Only one of them works at a time, yet the system wakes each on an idle core, if there is one. The interrupt for that
 //! costs more than most steps. Only Linux lets a process choose; elsewhere, and wherever it refuses, nothing is moved.

@@ -1,4 +1,5 @@
-//! What the system knows of a program's use of processors, so that a busy machine is not taken for a slow node.
+//! Reads a program's CPU use from the operating system, so that a busy machine is not mistaken for a slow
+//! node.
 
 use std::{
     fs,

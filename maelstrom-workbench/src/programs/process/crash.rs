@@ -1,4 +1,4 @@
-//! A node that has ended by itself, described for a person.
+//! Describes a crash: a node's process that has exited by itself.
 
 use std::{fmt, path::PathBuf};
 

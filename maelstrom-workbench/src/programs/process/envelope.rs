@@ -1,4 +1,4 @@
-//! Lines from nodes, parsed, checked and normalised.
+//! Parses, validates and normalises the lines that nodes write.
 
 use std::{borrow::Cow, collections::BTreeMap};
 

@@ -1,4 +1,4 @@
-//! The one rule for signals such as Ctrl-C.
+//! The handling of signals such as Ctrl-C, for all modes.
 //!
 //! While an [`Interrupt`] exists, they end runs and searches early, so that what is known can be printed and stored. At any other time they
 //! end the program, as usual, but only after nodes that may hang. A signal that was ignored at the start, as with `nohup`, stays

@@ -1,4 +1,4 @@
-//! How a node's program is started, in every mode, and why it may not start.
+//! Starts a node's program in every mode, and explains why a start has failed.
 
 use std::{
     fs::File,

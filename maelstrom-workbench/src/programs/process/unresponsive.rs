@@ -1,4 +1,5 @@
-//! Why a node does not answer, as far as its pipes tell. It is examined after the run, before it is killed.
+//! Diagnoses why a node does not answer, as far as its pipes show that. The node is examined after the run,
+//! before it is killed.
 //!
 //! The node's stdin stays open until the run is over, because Maelstrom never closes it.
 

@@ -1,4 +1,4 @@
-//! The parts of a message that a report has.
+//! Extracts the parts of a message that a report shows.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 

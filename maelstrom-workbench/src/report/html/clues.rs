@@ -1,4 +1,5 @@
-//! What only a report can add to a story, because it has followed the messages of the whole run.
+//! Additional steps and evidence for a story that only a report can provide, because it has traced the
+//! messages of the whole run.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Short names and kinds for the sentences of a report. The viewer looks them up, and takes no sentence apart.
+//! Short names and kinds for the sentences of a report. The viewer looks them up, so that it never has to
+//! parse a sentence.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The files of `node-logs` in a report: the end of each, and the way to all of it.
+//! The files of `node-logs` in a report: the tail of each, and a link to the whole file.
 
 use std::{
     fs::{self, DirEntry, File},

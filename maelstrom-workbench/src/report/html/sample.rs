@@ -1,5 +1,5 @@
-//! The messages that are shown one by one, where there are too many: those around the failure, and those that belong to it,
-//! wherever they are.
+//! Samples the messages that a report shows individually if there are too many: those around the failure, and
+//! those that belong to it at any time.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,5 @@
-//! What the table of changes tells: each step of a node with what belongs to it, the messages that were stopped, and the rows between them.
+//! The data of the report's table of changes: each step of a node with its details, the messages that were
+//! stopped, and the rows between them.
 //!
 //! The page compares the states of a step. It also chooses which events are shown, since that depends on what the reader has hidden.
 

@@ -1,4 +1,4 @@
-//! JSON for people: a line for each member of an object, and one line for a list.
+//! Pretty-prints JSON, with a line for each field of an object, and one line for a list.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The differences from tokio that the nodes of a run have met.
+//! Reports the differences from tokio that the nodes of a run have encountered.
 
 use maelstrom::driver_api::TokioLimitation;
 

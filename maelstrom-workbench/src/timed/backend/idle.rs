@@ -1,4 +1,5 @@
-//! Long waits, in which no node has more to do than the [upkeep](AnyEngine::skip_upkeep) of its durable timers.
+//! Fast-forwards through long waits, in which no node has more to do than the
+//! [upkeep](AnyEngine::skip_upkeep) of its durable timers.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The lines with which a run says that it takes long. A search shows its progress only between its runs.
+//! Progress output for a single long run. A search shows its progress only between its runs.
 
 use std::time::Duration;
 

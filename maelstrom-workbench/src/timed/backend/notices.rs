@@ -1,4 +1,4 @@
-//! What the nodes of a run say about their durable timers and their stored data.
+//! Collects the notices that the nodes of a run report about their durable timers and their stored data.
 
 use maelstrom::driver_api::{Ending, notice::Notice};
 

@@ -1,4 +1,5 @@
-//! What a fault does to the nodes and to the network. Upgrades, lost disks, joining and leaving count as faults.
+//! Applies a fault to the nodes and to the network. Upgrades, lost disks, joining and leaving count as
+//! faults.
 
 use std::time::Duration;
 

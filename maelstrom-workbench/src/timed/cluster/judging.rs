@@ -1,4 +1,5 @@
-//! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
+//! Computes the verdict on a run that has ended. It consumes the cluster, and collects the diagnostics of
+//! each part.
 
 use std::collections::BTreeSet;
 

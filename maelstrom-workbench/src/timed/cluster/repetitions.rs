@@ -1,4 +1,5 @@
-//! Repeats the requests that the cluster [still owes](crate::harness::detectors::unserved) after the end of a run.
+//! Repeats the requests that the cluster [has not served](crate::harness::detectors::unserved), after the end
+//! of a run.
 //!
 //! Each try sends its probes one after the other, since simultaneous ones could keep aborting each other. The tries back off
 //! exponentially. From the second on, a user's load continues too, because one request may need another first, as an `acquire` needs a

@@ -1,4 +1,5 @@
-//! A request from its client to its reply or time-out: in a handshake, an operation or a scenario.
+//! The life cycle of a client's request, up to its reply or timeout, in a handshake, an operation or a
+//! scenario.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! [`Cluster::route`] gives the same run as [`Cluster::advance`]. The tests act as the nodes.
+//! Tests that [`Cluster::route`] gives the same run as [`Cluster::advance`]. The tests act as the nodes.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The start of a cluster. The tests act as its nodes.
+//! Tests of the start of a cluster. The tests act as its nodes.
 
 use std::time::Duration;
 

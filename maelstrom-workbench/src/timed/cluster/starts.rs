@@ -1,7 +1,8 @@
-//! The time that a process has for its `init` and for the set-up request, at its first start and at a restart.
+//! The timeouts for a process to answer `init` and the set-up request, at its first start and at a restart.
 //!
-//! It has ten seconds. The backend excuses the time in which a node wants a processor, up to two minutes in all.
-//! Any node counts, since one may need another for its reply. Simulations and `compat` keep Maelstrom's limits.
+//! The timeout is ten seconds. The backend extends it by the time in which a node is running or waiting for a
+//! processor, up to two minutes in all. Any node counts, since one may need another for its reply.
+//! Simulations and `compat` keep Maelstrom's limits.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The steps of each phase, and the way from one phase to the next.
+//! The steps of each phase, and the transitions from one phase to the next.
 
 use std::time::Duration;
 

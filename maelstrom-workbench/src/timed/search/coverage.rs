@@ -1,4 +1,4 @@
-//! What the runs of a search have covered.
+//! Statistics on what the runs of a search have covered.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,5 @@
-//! Failures that a search does not count, since the load that it has chosen may be their cause.
+//! *Discounted* failures, which a search does not count, since the load that it has chosen may be their
+//! cause.
 //!
 //! "A seat is sold" can hold only if clients buy seats, while "all nodes agree" needs no client. Users could mark the first kind of
 //! property, but a forgotten mark would fail a correct node. So a failed property is rerun with other loads. If it also fails in an idle

@@ -1,4 +1,4 @@
-//! What a long search says of itself.
+//! The progress output of a long search.
 
 use super::Coverage;
 use crate::harness::checker::format::count;

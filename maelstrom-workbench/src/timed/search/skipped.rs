@@ -1,4 +1,4 @@
-//! The runs that a search has skipped, as they are neither valid nor wrong.
+//! The runs that a search has skipped because their verdict is unknown.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 

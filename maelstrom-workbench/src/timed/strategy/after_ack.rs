@@ -1,4 +1,5 @@
-//! Faults right after a client was told that its operation succeeded: is that true, whatever happens next?
+//! A strategy that injects faults right after a client was told that its operation succeeded, to test that
+//! the operation is not lost.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Where the fault of a single message stands in a schedule, so that a replay hits the same message.
+//! Computes where the fault of a single message goes in a schedule, so that a replay hits the same message.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,5 @@
-//! Kills between a write and its reply: does a retry take effect a second time?
+//! A strategy that kills a node between a write and its reply, to test whether a retry takes effect a second
+//! time.
 
 use super::{Conditions, Controls, Named, Stimulus, Strategy, Test};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};

@@ -1,4 +1,4 @@
-//! What strategies know of a test, and what they choose before a run.
+//! The facts that strategies know about a test, and the conditions that they choose before a run.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Old messages for a node that is out of date: does it take them for news?
+//! A strategy that delivers copies of old messages to a node that is out of date, to test whether it mistakes
+//! them for new ones.
 
 use std::time::Duration;
 

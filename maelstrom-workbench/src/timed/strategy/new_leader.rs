@@ -1,4 +1,5 @@
-//! Faults right after a node has taken the initiative, when its work is half done.
+//! A strategy that injects faults right after a node has taken the initiative, as a new leader does, while
+//! its work is half done.
 
 use std::{collections::HashMap, time::Duration};
 

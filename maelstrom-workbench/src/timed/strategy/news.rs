@@ -1,4 +1,4 @@
-//! The messages that stand out from a cluster's routine, such as those of an election.
+//! Detects *news*: messages that stand out from a cluster's routine traffic, such as those of an election.
 
 use std::{collections::HashMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Runs with the test's own options.
+//! The strategy that uses the test's own options unchanged.
 
 use super::{Conditions, Named, Strategy, Test};
 use crate::base::random::Stream;

@@ -1,5 +1,5 @@
-//! Random priorities with a few change points: S. Burckhardt et al., "A Randomized Scheduler with Probabilistic Guarantees of
-//! Finding Bugs", 2010.
+//! Probabilistic concurrency testing (PCT), which uses random priorities with a few change points: S.
+//! Burckhardt et al., "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", 2010.
 //!
 //! There the thread with the highest priority runs. Here the bare majority with the highest priorities is connected. A run has
 //! too many steps to draw change points from all, so there is one in each [`Stage`] of a node's attempt to take over.

@@ -1,4 +1,5 @@
-//! A strategy in a run: it gets the run's events, and the run gets its faults.
+//! Connects a strategy to a run: passes the run's events to the strategy, and the strategy's faults to the
+//! run.
 
 use std::{ops::Range, time::Duration};
 

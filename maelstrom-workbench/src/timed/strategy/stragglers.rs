@@ -1,4 +1,4 @@
-//! Short runs in which about every second message is late, each by a time of its own.
+//! Strategies for short runs in which about every second message is late, each by a different delay.
 //!
 //! A hold treats all messages of a link alike, and `reordering` delays a message by some milliseconds. Many bugs need one message to
 //! arrive after a timeout, while others are in time.

@@ -1,4 +1,5 @@
-//! What has to be the same in two runs: the steps of nodes and scenarios, the operations that clients begin, and the end.
+//! The entries of a transcript, which have to be equal in two runs: the steps of nodes and scenarios, the
+//! operations that clients begin, and the end.
 //!
 //! Everything else that the cluster does follows from these and from the seed. Log lines, states and the texts of panics are left
 //! out: they may show an address or the order of a `HashMap`, and change nothing.

@@ -1,10 +1,11 @@
-//! Notices messages that never stop, and names their type and their route.
+//! Detects message loops, in which messages are passed on for ever, and reports their types and their route.
 //!
-//! A *chain* is a series of messages, each sent by the handler of the one before. A client's request or a timer begins a new chain. A reply
-//! continues the handler that awaits it, so a loop of calls is no chain, however long it is. A chain *circles* if a node sends a type
-//! that it has sent before in that chain.
+//! A *chain* is a sequence of messages, each sent by the handler of the one before. A client's request or a
+//! timer begins a new chain. A reply continues the handler that awaits it, so a loop of calls is not a chain,
+//! however long it is. A chain *loops* if a node sends a type that it has sent before in that chain.
 //!
-//! Correct nodes have such chains too: tokens. So the rule is that **the number of circling chains must not keep growing**. It grows in two ways:
+//! Correct nodes have such chains too, when they pass a token around. So the rule is that **the number of
+//! looping chains must not keep growing**. It grows in two ways:
 //!
 //! - A chain *multiplies*: most of its messages are passed on, and on average more than once.
 //! - Chains *pile up*: operations or timers keep beginning new ones, while the old ones go on.

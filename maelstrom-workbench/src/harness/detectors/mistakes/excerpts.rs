@@ -1,4 +1,4 @@
-//! Shortening of what nodes have written, for messages to the user.
+//! Shortens the output of nodes for messages to the user.
 
 use maelstrom_check::__private::shortened_with_size;
 

@@ -1,4 +1,4 @@
-//! Messages that arrive, but can't mean what their sender wanted.
+//! Detects messages that are delivered, but can't mean what their sender intended.
 
 use super::{Mistake, shown_name};
 use crate::{

@@ -1,4 +1,5 @@
-//! Mistakes in the use of the protocol, which would otherwise show as time-outs or not at all.
+//! Detects mistakes in a node's use of Maelstrom's protocol, which would otherwise show only as timeouts, or
+//! not at all.
 //!
 //! A mistake is a warning, as Maelstrom tolerates it. It is a problem only where it explains why the set-up failed, or why a
 //! kind of operation never succeeded.

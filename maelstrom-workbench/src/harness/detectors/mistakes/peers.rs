@@ -1,4 +1,4 @@
-//! Messages between nodes that have no type, and replies that can't complete their calls.
+//! Detects messages between nodes that have no type, and replies that can't complete their calls.
 //!
 //! Such a mistake is in every reply of its type, so the first messages of a run suffice, and the others need no parsing.
 

@@ -1,4 +1,4 @@
-//! Replies that reach no request, because of their address or their id.
+//! Detects replies that match no request, because of their address or their id.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Requests that got no reply at all, in time or not.
+//! Detects requests that got no reply at all, not even a late one.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

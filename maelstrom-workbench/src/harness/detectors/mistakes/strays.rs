@@ -1,4 +1,4 @@
-//! Messages to clients that no request was waiting for.
+//! Tracks *strays*: messages to clients that match no pending request.
 //!
 //! Maelstrom discards them in silence, so that a reply with a wrong address or id looks like a time-out.
 //!

@@ -1,5 +1,5 @@
-//! What nodes can't read of each other's messages, or of what they have stored as another version, and their other
-//! errors that no client sees.
+//! Collects the deserialization failures of a cluster, in messages between nodes and in data that another
+//! version has stored, and the other errors that no client sees.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Something that a node could not read, in words, with what to do about it.
+//! Describes a message or a stored value that a node could not deserialize, and how to fix that.
 
 use std::fmt;
 

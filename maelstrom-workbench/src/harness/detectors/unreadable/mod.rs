@@ -1,4 +1,5 @@
-//! Messages and stored values that a node can't read, in a cluster with several versions or roles.
+//! Detects messages and stored values that a node can't deserialize, in a cluster with several versions or
+//! roles.
 //!
 //! | What can't be read | Severity | Why |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! The texts of errors and log lines by which a node shows that it can't read something.
+//! Recognises the error texts and log lines which show that a node can't deserialize something.
 //!
 //! The runtime has no typed [notice](maelstrom::driver_api::notice::Notice) for these errors, and most of them arrive within a message,
 //! possibly through several nodes. So the texts are a stable interface, which `docs/formats.md` lists. It is the same for engines in this

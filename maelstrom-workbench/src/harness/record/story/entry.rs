@@ -1,4 +1,4 @@
-//! An entry of a story. The text prints it as a line, and the page links it to what it is about.
+//! An entry of a story. The terminal prints it as a line, and the HTML report links it to its subject.
 
 use std::time::Duration;
 

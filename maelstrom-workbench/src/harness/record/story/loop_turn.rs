@@ -1,4 +1,4 @@
-//! One turn of a message loop that never ends.
+//! Extracts one iteration of an endless message loop for a story.
 //!
 //! A request is shown with all its receivers, and a reply with all its senders, so that the reader can see who does not answer.
 

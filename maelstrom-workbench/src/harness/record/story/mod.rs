@@ -1,4 +1,5 @@
-//! A failing run in words: one list of its operations and faults in the order of time, and then what is wrong.
+//! The *story* of a failing run: a chronological list of its operations and faults, followed by a description
+//! of the failure.
 //!
 //! The text and the page have the same [entries](entry). [`steps`] fits them to a number of lines for the text, [`statuses`] adds what
 //! the nodes say of themselves, and [`ending`] the last messages. A model checker's [`trace`] brings its own steps.

@@ -1,4 +1,5 @@
-//! The steps of a story as lines. If they are too many, the story tells its end, and prefers what had an effect.
+//! Formats the steps of a story as lines. If there are too many, it keeps the last ones, and prefers those
+//! that had an effect.
 
 use maelstrom_check::__private::CompactSort;
 

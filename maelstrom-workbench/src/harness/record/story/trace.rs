@@ -1,4 +1,4 @@
-//! The story of a model checker's trace, whose steps are all told, in the words of its text.
+//! The story of a model checker's trace, which lists every step in the wording of the trace's text format.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Requests that a person writes.
+//! Requests that a user writes by hand.
 
 use std::{error::Error, fmt};
 

@@ -1,4 +1,4 @@
-//! The lines that a counterexample has for its recovery.
+//! Describes the recovery of a counterexample in lines of text.
 //!
 //! Most steps are heartbeats. A step *matters* if it fails, concerns a client or changes what a node shows, and so do the
 //! timer and the messages that led to such a step.

@@ -1,5 +1,5 @@
-//! The schedule of a recovery and of a warm-up: messages arrive in order and at once, and the same time passes at
-//! all nodes.
+//! The fair schedule of a recovery and of a warm-up: messages arrive in order and at once, and the same time
+//! passes at all nodes.
 //!
 //! A node's clock catches up only when it is about to make a step, which saves the states in between.
 //!

@@ -1,4 +1,4 @@
-//! The longest part of a sequence that repeats.
+//! Finds the longest repeating part of a sequence.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! What is stranded: the messages and the calls for a node that has stopped since they were sent.
+//! Tracks *stranded* messages and calls: those for a node that has stopped since they were sent.
 //!
 //! A stranded message can be lost, whatever the bound on losses, or still arrive. A stranded call can
 //! time out. Only what can make a difference is marked, since each mark keeps states apart.

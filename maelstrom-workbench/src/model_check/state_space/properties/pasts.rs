@@ -1,4 +1,4 @@
-//! The table of pasts: what properties know besides the nodes.
+//! The table of *pasts*: the memories and the client history that properties see besides the nodes.
 
 use std::{rc::Rc, sync::Arc};
 

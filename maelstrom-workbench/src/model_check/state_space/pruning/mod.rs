@@ -1,4 +1,4 @@
-//! Where a search is cut short: by its reductions, such as that of [`inert`] messages, and by its limits.
+//! Pruning: cuts a search short by its reductions, such as that of [`inert`] messages, and by its limits.
 
 pub(in crate::model_check) mod inert;
 

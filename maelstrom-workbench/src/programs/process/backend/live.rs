@@ -1,4 +1,4 @@
-//! What the event loop does besides for a live cluster.
+//! The additional work of the event loop for a live cluster.
 
 use std::{collections::BTreeSet, io, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! What nodes write: messages, lines that are none, and logs.
+//! Handles the output of nodes: messages, invalid lines, and logs.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The list of behaviours, and what a check of one returns.
+//! The list of behaviours that the conformance test checks, and the result of one check.
 
 use std::io;
 

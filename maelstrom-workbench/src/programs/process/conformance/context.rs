@@ -1,4 +1,4 @@
-//! The state that checks share, and their common steps.
+//! The state that conformance checks share, and their common steps.
 
 use std::{cell::RefCell, io, path::PathBuf, rc::Rc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Different encodings of messages.
+//! Conformance checks with different JSON encodings of messages.
 
 use super::{
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},

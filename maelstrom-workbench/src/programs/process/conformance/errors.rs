@@ -1,4 +1,4 @@
-//! Unknown and malformed requests, and unexpected messages.
+//! Conformance checks with unknown and malformed requests, and with unexpected messages.
 
 use super::{
     behaviour::{Behaviour, Checked, Needs, Observed, ensure},

@@ -1,4 +1,4 @@
-//! The handshake.
+//! Conformance checks of the `init` handshake.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Many requests at once.
+//! Conformance checks with many concurrent requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Messages of a node, and the rules for all output.
+//! Conformance checks that apply to all messages and other output of a node.
 
 use maelstrom_check::__private::shortened_with_size;
 

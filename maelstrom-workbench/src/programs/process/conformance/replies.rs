@@ -1,4 +1,4 @@
-//! Replies to the requests of a workload.
+//! Conformance checks of the replies to a workload's requests.
 
 use std::collections::BTreeSet;
 

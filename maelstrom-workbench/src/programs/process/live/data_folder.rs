@@ -1,4 +1,4 @@
-//! What a live cluster keeps for its next start, beside a directory for each node.
+//! The data that a live cluster keeps for its next start, besides a directory for each node.
 
 use std::{
     fs::{self, File, TryLockError},

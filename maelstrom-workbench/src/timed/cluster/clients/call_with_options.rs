@@ -13,7 +13,7 @@ use crate::{
     timed::{cluster::recording::Recording, config::ClusterOptions},
 };
 
-/// A call, with what is left of its patience when its current attempt begins.
+/// A call, with the retries and the time that remain of its options when its current attempt begins.
 #[derive(Debug)]
 pub(crate) struct CallWithOptions {
     op: Op,

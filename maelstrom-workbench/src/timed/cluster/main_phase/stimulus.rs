@@ -1,4 +1,4 @@
-//! What a message means for the strategy of a search.
+//! Converts a message to the event that the strategy of a search sees.
 
 use crate::{
     base::journal::message_kind,

@@ -1,4 +1,4 @@
-//! Which worker gets the next operation.
+//! Chooses the worker that gets the next operation.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The faults that last while the last operations complete.
+//! Ends the faults that are still active while the last operations complete.
 //!
 //! An operation that waits for its timeout must not make a fault longer than the test allows. In Maelstrom it does.
 

@@ -1,4 +1,4 @@
-//! What Maelstrom would do otherwise with the options of a run.
+//! Finds the options of a run with which Maelstrom would behave differently.
 
 use crate::{
     Difference, Quirk,

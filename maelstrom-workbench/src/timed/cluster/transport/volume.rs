@@ -1,4 +1,4 @@
-//! How much nodes have sent that stays in memory until the run ends.
+//! Measures how much of the nodes' output stays in memory until the run ends.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,5 @@
-//! What a strategy can do to a run. This is the one place that keeps it within what the nodes tolerate.
+//! The controls by which a strategy acts on a run. This is the only place that keeps a strategy within what
+//! the nodes tolerate.
 
 mod lasting;
 

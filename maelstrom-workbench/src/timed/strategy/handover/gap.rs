@@ -1,5 +1,5 @@
-//! The end of a turn that leaves a gap in its leader's log: the messages of one write are lost, and those of the next operation
-//! arrive. The leader is taken away before it tries again.
+//! Ends a leader's turn with a gap in its log: the messages of one write are lost, and those of the next
+//! operation arrive. The leader is removed before it retries.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Faults during a change of leaders, one change after the other.
+//! Strategies that force one leader change after another, and inject faults during each.
 //!
 //! Only a bare majority is connected. A *handover* takes its leader away, the *victim*, and lets the previous victim return. So
 //! each majority has to learn from a single node what the last one has done, and every message of that change counts. Faults hit

@@ -1,5 +1,5 @@
-//! Strategies that have left the round, since others find their bugs. Steps files name
-//! their runs, so what they draw must not change.
+//! Strategies that searches no longer use, since others find their bugs. Steps files refer to their runs, so
+//! their random draws must not change.
 
 use super::{
     super::{Named, Strategy, Test},

@@ -1,4 +1,4 @@
-//! The strategies that hand over, and what sets each apart.
+//! The strategies that force leader changes, and the settings that distinguish them.
 //!
 //! A deep bug needs three or four faults that fit together, and most other faults spoil it. Settings that are drawn independently
 //! seldom all fit. So each strategy keeps to one theme. Some settings serve only the [retired](super::retired) ones.

@@ -1,4 +1,4 @@
-//! The time between two handovers: what happens in it, and when it is over.
+//! A *turn*, the time between two leader changes: what happens in it, and when it ends.
 
 use std::time::Duration;
 

@@ -38,7 +38,7 @@ impl<'l> TypedLine<'l> {
 }
 
 impl<'l, Name: Deserialize<'l>, Body: Deserialize<'l>> Envelope<Name, Body> {
-    /// Parses a message in any form. Other members, such as the `id`, are ignored.
+    /// Parses a message in any form. Other fields, such as the `id`, are ignored.
     pub(crate) fn parse(line: &'l str) -> Option<Self> {
         serde_json::from_str(line).ok()
     }
@@ -91,7 +91,7 @@ pub(crate) fn body_object(line: &str) -> Option<serde_json::Map<String, serde_js
     parse_object(Envelope::<Text<'_>, RawJson<'_>>::parse(line)?.body.get())
 }
 
-/// Splits a line that begins with an id into the id's text and the members after it.
+/// Splits a line that begins with an id into the id's text and the fields after it.
 #[inline]
 pub(crate) fn split_id(line: &str) -> Option<(&str, &str)> {
     let rest = line.strip_prefix(r#"{"id":"#)?;

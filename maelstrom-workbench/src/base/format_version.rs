@@ -40,7 +40,7 @@ impl Format {
         self.current().number
     }
 
-    /// Adds the version to a struct or a map, as its first member.
+    /// Adds the version to a struct or a map, as its first field.
     pub fn versioned(self, content: impl Serialize) -> impl Serialize {
         #[derive(Serialize)]
         #[serde(rename_all = "kebab-case")]
@@ -53,7 +53,7 @@ impl Format {
         Versioned { format_version: self.version(), content }
     }
 
-    /// Checks the member `format-version` of a JSON object. Any other text is left to the format's parser.
+    /// Checks the field `format-version` of a JSON object. Any other text is left to the format's parser.
     ///
     /// # Errors
     /// If the version is newer than [`version`](Self::version), or not a positive integer.

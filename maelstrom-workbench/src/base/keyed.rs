@@ -25,7 +25,7 @@ impl KeyedCall {
     }
 }
 
-/// Returns the members of a body with a key, given those of its request. Both are without braces.
+/// Returns the fields of a body with a key, given those of its request. Both are without braces.
 pub(crate) fn with_key(key: &str, members: &str) -> String {
     format!(r#""type":"{KEYED}","key":{},"request":{{{members}}}"#, Value::from(key))
 }

@@ -115,7 +115,7 @@ pub(super) struct Reply {
     pub(super) result: Result<Value, Value>,
 }
 
-/// Why a series can't go on.
+/// Why a sequence can't go on.
 pub(crate) enum Stop {
     Failure {
         kind: DiagnosticKind,

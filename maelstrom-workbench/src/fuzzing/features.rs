@@ -23,7 +23,7 @@ pub(super) struct Feature {
     pub(super) is_basic: bool,
 }
 
-/// Finds the features of the steps of one series.
+/// Finds the features of the steps of one sequence.
 #[derive(Clone, Default)]
 pub(super) struct Observer {
     vocabulary: Vocabulary,
@@ -123,7 +123,7 @@ impl Found<'_> {
         }
     }
 
-    /// The words of its text tell the errors of one code apart.
+    /// The words of an error's text distinguish errors with the same code.
     fn add_error(&mut self, place: u64, error: &Value) {
         let code = error.get("code").and_then(Value::as_i64).unwrap_or_default();
         let text = error.get("text").and_then(Value::as_str).unwrap_or_default();

@@ -2,9 +2,10 @@
 //!
 //! The fuzzer calls the node directly, and continues from the states in which something new has happened.
 //!
-//! Independent runs seldom get through a long series of calls twice. So for each [feature](features) this search keeps the cheapest
-//! known way there, as a copy of the disk and of the load's memory. To go on from such a *checkpoint* is a restart, which the test
-//! allows. Therefore each way is a legal [`sequence`] from an empty disk, whatever the node keeps in volatile fields.
+//! Independent runs seldom get through a long sequence of calls twice. So for each [feature](features) this
+//! search keeps the cheapest known way there, as a copy of the disk and of the load's memory. To go on from
+//! such a *checkpoint* is a restart, which the test allows. Therefore each way is a legal [`sequence`] from
+//! an empty disk, whatever the node keeps in volatile fields.
 //!
 //! Features are shapes of replies and writes, such as another variant or a list that is no longer empty. They tell the branches of a
 //! handler apart well enough, whereas code coverage would need compiler flags in the user's build.
@@ -43,7 +44,8 @@ use crate::{
     },
 };
 
-/// These three bound the memory. The cost of a series is the number of its steps that write, and more for long requests.
+/// These three bound the memory. The cost of a sequence is the number of its steps that write, and more for
+/// long requests.
 const MAX_FEATURES_PER_CAUSE: usize = 300;
 const MAX_STEPS: usize = 600;
 const MAX_COST: usize = 100;
@@ -180,7 +182,7 @@ impl<'s> Fuzzer<'s> {
         Duration::from_secs(seconds + 1)
     }
 
-    /// Breaks if an assumption ends the series.
+    /// Breaks if an assumption ends the sequence.
     fn perform(
         &mut self,
         step: Step,
@@ -205,7 +207,7 @@ impl<'s> Fuzzer<'s> {
             None => {}
         }
 
-        // Every series begins with the same start, however much data the node creates in it.
+        // Every sequence begins with the same start, however much data the node creates in it.
         let is_first = here.sequence.len() == 1;
         here.cost += if is_first { effects.cost().min(1) } else { effects.cost() };
 

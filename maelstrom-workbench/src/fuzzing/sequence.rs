@@ -28,7 +28,7 @@ pub(super) enum Step {
     Wait(Duration),
 }
 
-/// A series at whose end the node fails.
+/// A sequence at whose end the node fails.
 pub(crate) struct FailingSequence {
     pub(super) steps: Vec<Step>,
     pub(super) seed: u64,
@@ -48,8 +48,8 @@ impl Step {
 }
 
 impl FailingSequence {
-    /// Returns the schedules that may fail in the same way: that of a shrunk series, and that of the whole one. Kills wait for the
-    /// test's `recovery`.
+    /// Returns the schedules that may fail in the same way: that of a shrunk sequence, and that of the whole
+    /// one. Kills wait for the test's `recovery`.
     pub(crate) fn schedules(&self, subject: &Subject<'_>, recovery: Duration) -> [Schedule; 2] {
         let fails = |steps: &[Step]| {
             let stop = replay(subject, self.seed, steps).pop().and_then(|effects| effects.stop);
@@ -61,7 +61,7 @@ impl FailingSequence {
     }
 }
 
-/// Returns the effects of each step, up to the first that stops the series.
+/// Returns the effects of each step, up to the first that stops the sequence.
 pub(super) fn replay(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Effects> {
     let mut driver = Driver::stopped(subject, seed, Machine::default());
     let mut all = Vec::new();

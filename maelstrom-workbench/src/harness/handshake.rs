@@ -78,7 +78,7 @@ impl Stage {
         }
     }
 
-    /// Checks the body of a node's reply, which is `None` after a time-out.
+    /// Checks the body of a node's reply, which is `None` after a timeout.
     pub(crate) fn check(self, node: &str, reply: Option<Value>) -> Result<(), HandshakeError> {
         if reply.as_ref().is_some_and(|body| self.flaw_of(body).is_none()) {
             return Ok(());

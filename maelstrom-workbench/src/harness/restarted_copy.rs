@@ -1,7 +1,8 @@
 //! Compares a node with copies that are restarted from its storage.
 //!
-//! Each life of the node is replayed after its run, so the run itself is as without the check. A copy has to give the same reply to the
-//! next request, and the copy after the last request has to have the same durable fields a year later.
+//! Each incarnation of the node, from one start to the next, is replayed after its run, so the run itself is
+//! as without the check. A copy has to give the same reply to the next request, and the copy after the last
+//! request has to have the same durable fields a year later.
 //!
 //! Nothing is compared where a right node may differ: while a request or a call is open, or while timers are overdue.
 

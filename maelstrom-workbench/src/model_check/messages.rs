@@ -45,7 +45,8 @@ pub(crate) struct Message {
     sort_key: OnceCell<Box<str>>,
 }
 
-/// The positions of a sender and a receiver among the endpoints. Unlike addresses, they tell services apart.
+/// The positions of a sender and a receiver among the endpoints. Unlike addresses, they distinguish the
+/// services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Link {
     src: usize,
@@ -55,7 +56,7 @@ pub(super) struct Link {
 /// The place of a message in its operation, which can have several requests or none if clients have sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// The first request, or any message that is none of a client.
+    /// The first request, or any message that is not from a client.
     First,
     Further,
     /// A stand-in for the request of an operation that has none. It is never sent.
@@ -140,7 +141,8 @@ impl Messages {
         &endpoint.expect("every participant has a name").name
     }
 
-    /// Returns the names of the sender and the receiver, which unlike their addresses tell services apart.
+    /// Returns the names of the sender and the receiver, which unlike their addresses distinguish the
+    /// services.
     pub(super) fn ends(&self, message: &Message) -> [&str; 2] {
         [message.link.src, message.link.dest].map(|end| &*self.endpoints[end].name)
     }

@@ -4,8 +4,8 @@
 //! grow while it runs. A run is over when its folder has `results.json`. [`is_running`] distinguishes a run that is still
 //! running from one that was aborted.
 //!
-//! The names in `results.json` are those of Maelstrom. Beside the checkers' results and `valid?`, it has members that
-//! only this workbench knows:
+//! The names in `results.json` are those of Maelstrom. Beside the checkers' results and `valid?`, it has
+//! fields that only this workbench knows:
 //!
 //! - `format-version`, which holds for the history and the journal, too
 //! - `explanation`, the same [`reasons`](crate::Reason) as data, and `reason-kinds`: the

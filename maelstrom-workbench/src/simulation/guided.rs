@@ -141,7 +141,8 @@ impl TestDefinition {
         without_messages(|| work(&subject))
     }
 
-    /// Replays a failing series as an ordinary run, from an empty disk. Returns its report if the node fails there too.
+    /// Replays a failing call sequence as an ordinary run, from an empty disk. Returns its report if the node
+    /// fails there too.
     pub(super) fn report_of(
         &self,
         failing: &FailingSequence,

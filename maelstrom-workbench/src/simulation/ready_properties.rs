@@ -97,7 +97,7 @@ impl<N: Node> Simulation<N> {
             Replicas::of(cluster.nodes().filter_map(|node| Some((node.name(), replica(node)?))))
         };
 
-        // Shrinking tells failures apart by their names.
+        // Shrinking distinguishes failures by their names.
         let is_alike = |property: &&DeclaredProperty| matches!(property.rule, DeclaredRule::Converges(_));
         let name = match self.test.properties.iter().filter(is_alike).count() {
             0 => CONVERGENCE.into(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{TestDefinition, load};
 use crate::model_check::trace::Origin;
 
-/// A number from here on is taken for a unique id, unless several seeds draw it.
+/// The smallest number that is treated as a unique id, unless several seeds draw it.
 const LEAST_ID: u128 = 1_000_000;
 /// Of scripts that differ only in their ids, this many are searched. A node may choose a shard by an id.
 const SAMPLES_PER_SHAPE: usize = 3;

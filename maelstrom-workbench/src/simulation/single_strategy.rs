@@ -36,7 +36,8 @@ impl SingleStrategy {
             .collect()
     }
 
-    /// Makes the run of a seed. Unlike a search, it makes no control runs, which might excuse a failed property.
+    /// Makes the run of a seed. Unlike a search, it makes no control runs, which might discount a failed
+    /// property.
     pub fn verdict(&self, seed: u64) -> Verdict {
         let config = self.test.config_of(seed, false);
         let (run, _) = without_messages(|| self.test.run_transcribed(config, Transcriber::for_search()));

@@ -177,8 +177,9 @@ impl<N: Node> Simulation<N> {
     ///
     /// [`every_order`](Self::every_order) runs the setup in one order, with at most 1,000 calls, and tries all orders from there.
     ///
-    /// In a test with a [workload](Self::new), the calls of a setup are not part of the history, and `every_order` panics. A
-    /// [derived test](Self::derived) with a setup has no guided phase.
+    /// In a test with a [workload](Self::new), the calls of a setup are not part of the history, and
+    /// `every_order` panics. A [derived test](Self::derived) with a setup has no feedback-guided fuzzing
+    /// phase.
     #[must_use]
     pub fn setup(
         mut self,

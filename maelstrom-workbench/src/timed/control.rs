@@ -19,7 +19,8 @@ use crate::harness::{
 /// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
 const MARGIN: Duration = Duration::from_millis(50);
 
-/// The control runs of one failing run. Each looks for one problem alone, so that no property excuses another.
+/// The control runs of one failing run. Each looks for one problem alone, so that the result for one property
+/// does not discount the failure of another.
 pub(crate) struct ControlRuns<'r> {
     pub(crate) run: &'r Run,
     pub(crate) config: &'r ClusterOptions,

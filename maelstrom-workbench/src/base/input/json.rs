@@ -13,7 +13,7 @@ use serde_json::Deserializer;
 use super::{InputError, excerpt, line_after, listed, meant, pasted_character};
 use crate::Value;
 
-/// The number of members of an object. The largest that are read have one for each node or each operation.
+/// The number of fields of an object. The largest that are read have one for each node or each operation.
 const MAX_MEMBERS: usize = 1_000_000;
 
 /// A JSON text of valid syntax, or a part of one.
@@ -24,7 +24,7 @@ pub struct Json<'t> {
     text: &'t str,
 }
 
-/// The members of an object.
+/// The fields of an object.
 #[derive(Debug)]
 pub struct Members<'t> {
     object: Json<'t>,
@@ -49,7 +49,7 @@ impl<'t> Json<'t> {
         InputError { line: line_after(&self.document[..offset]), cause: cause.to_string() }
     }
 
-    /// Returns the error that the member `name` is something else than it should be.
+    /// Returns the error that the field `name` is something else than it should be.
     pub fn unexpected(self, name: &str, expected: &str) -> InputError {
         self.error(format_args!("`{name}` is {}; expected {expected}", excerpt(self.text)))
     }
@@ -59,7 +59,7 @@ impl<'t> Json<'t> {
         self.text == "null"
     }
 
-    /// Decodes the member `name`. `expected` describes its type: "a list of names".
+    /// Decodes the field `name`. `expected` describes its type: "a list of names".
     ///
     /// # Errors
     /// If it has another type.
@@ -78,7 +78,7 @@ impl<'t> Json<'t> {
         Ok(value)
     }
 
-    /// Returns the members of an object.
+    /// Returns the fields of an object.
     ///
     /// # Errors
     /// If it is no object, or has a key twice.
@@ -125,12 +125,12 @@ impl<'t> Json<'t> {
 }
 
 impl<'t> Members<'t> {
-    /// Returns a member, unless it is missing or `null`.
+    /// Returns a field, unless it is missing or `null`.
     pub fn get(&self, name: &str) -> Option<Json<'t>> {
         self.by_name.get(name).copied().filter(|member| !member.is_null())
     }
 
-    /// Returns a member that has to be there.
+    /// Returns a field that has to be there.
     ///
     /// # Errors
     /// If it is missing.
@@ -142,10 +142,10 @@ impl<'t> Members<'t> {
         })
     }
 
-    /// Returns the members that are not known. Readers ignore them, since a later release may have added them.
+    /// Returns the fields that are not known. Readers ignore them, since a later release may have added them.
     ///
     /// # Errors
-    /// If one of them is a misspelling of a known member that is missing.
+    /// If one of them is a misspelling of a known field that is missing.
     pub fn unknown(&self, known: &[&str]) -> Result<Vec<(&str, Json<'t>)>, InputError> {
         let mut unknown = Vec::new();
 

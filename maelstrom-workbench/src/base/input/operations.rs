@@ -38,7 +38,7 @@ pub(crate) fn check_operation(workload: &str, f: &str, value: &Value) -> Result<
 }
 
 impl Writes {
-    /// Adds the writes of an operation. The checkers of these workloads tell writes apart by their values.
+    /// Adds the writes of an operation. The checkers of these workloads distinguish writes by their values.
     pub(crate) fn add(&mut self, workload: &str, value: &Value) -> Result<(), String> {
         if !matches!(workload, "kafka" | "txn-list-append" | "txn-rw-register") {
             return Ok(());

@@ -36,8 +36,8 @@ impl Parser {
         Ok(event)
     }
 
-    /// Parses a line whose last member is the message, as in all that the workbench writes, with at most one pass over
-    /// the message.
+    /// Parses a line whose last field is the message, as in all that the workbench writes, with at most one
+    /// pass over the message.
     fn usual_line(&self, line: &str) -> Option<Event> {
         let (head, message) = line.strip_suffix('}')?.split_once(r#","message":"#)?;
         if !message.starts_with('{') || !message.ends_with('}') {

@@ -160,7 +160,7 @@ impl Roster {
 mod tests {
     use super::*;
 
-    /// n0 to n2, the spare n3, and store0. Only the former have three versions.
+    /// n0 to n2, the spare n3, and store0. Only n0 to n3 have three versions.
     fn roster() -> Roster {
         let layout = Layout {
             spare_nodes: ["n3".to_owned()].into(),

@@ -64,7 +64,8 @@ impl Stream {
         self.generator = ChaCha8Rng::from_seed(key);
     }
 
-    /// Moves to the `k`-th position of a sub-stream. Each position has room for many words before the next one.
+    /// Moves to the `k`-th position of a sub-stream. Each position has space for many random words before the
+    /// next one.
     pub fn seek(&mut self, sub_stream: u64, k: u64) {
         self.generator.set_stream(sub_stream);
         self.generator.set_block_pos(k.wrapping_mul(BLOCKS_PER_POSITION));

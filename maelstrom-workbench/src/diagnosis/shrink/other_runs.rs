@@ -15,7 +15,8 @@ use crate::{
 /// A schedule with this many steps can be told whole, with the changes of status between them.
 const FEW_STEPS: usize = 16;
 
-/// Each rerun of a longer run is so slow that a short run is looked for early: after so many steps, or this part of the time.
+/// The length above which reruns are so slow that shrinking looks for another, short run early: after
+/// `STEPS_FOR_LONG_RUN` steps, or after the first of `PARTS_OF_TIME` parts of its time.
 const LONG: Duration = Duration::from_secs(16);
 const STEPS_FOR_LONG_RUN: u64 = 400_000;
 const PARTS_OF_TIME: u32 = 4;

@@ -40,7 +40,7 @@ pub(super) struct Read<'h> {
     examples: Vec<Value>,
 }
 
-/// A call of a read at the end of a series.
+/// A call of a read at the end of a sequence.
 pub(super) struct Probe {
     pub(super) kind: String,
     pub(super) fields: Value,

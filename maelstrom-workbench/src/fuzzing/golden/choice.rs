@@ -96,7 +96,7 @@ pub(super) fn choose(
     left_out.retain(|(feature, _)| !chosen.iter().any(|it| it.features.contains(feature)));
     omissions.extend(left_out.into_iter().map(|(_, omission)| omission));
 
-    // A later series may show all that an earlier one does.
+    // A later sequence may show all that an earlier one does.
     for index in (0..chosen.len()).rev() {
         let sequence = chosen.remove(index);
         let is_shown =
@@ -119,7 +119,8 @@ pub(super) fn choose(
     all
 }
 
-/// Returns the shortest beginning of a series that ends with a handler's success, if possible with one that writes.
+/// Returns the shortest beginning of a sequence that ends with a handler's success, if possible with one that
+/// writes.
 fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [CallSequence], kind: &str) -> Option<&'s [Step]> {
     let mut successes = Vec::new();
 
@@ -184,7 +185,7 @@ impl CallSequence {
     }
 }
 
-/// Returns the basic features of each step, up to one that stops the series.
+/// Returns the basic features of each step, up to one that stops the sequence.
 fn features(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Vec<Feature>> {
     let mut observer = Observer::default();
     let effects = replay(subject, seed, steps);
@@ -194,7 +195,7 @@ fn features(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Vec<Feature
     all.map(|features| features.into_iter().filter(|feature| feature.is_basic).collect()).collect()
 }
 
-/// Returns the shortest part of a series that still ends with a feature, with round waits.
+/// Returns the shortest part of a sequence that still ends with a feature, with round waits.
 fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<Vec<Step>> {
     let shows_with = |seed: u64, steps: &[Step]| {
         features(subject, seed, steps).get(steps.len() - 1).is_some_and(|last| last.contains(&feature))
@@ -216,7 +217,8 @@ fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<V
     Some(steps)
 }
 
-/// Tries to show a feature by inserting the last of these steps, which writes nothing, into a chosen series.
+/// Tries to show a feature by inserting the last of these steps, which writes nothing, into a chosen
+/// sequence.
 fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: Feature) -> bool {
     let Some(Step::Call(call)) = tidied(subject, steps, Numbers::New).and_then(|mut steps| steps.pop())
     else {
@@ -249,7 +251,8 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
     false
 }
 
-/// Numbers the calls, and replaces each link by its value, unless that is random. Returns `None` if the series stops.
+/// Numbers the calls, and replaces each link by its value, unless that is random. Returns `None` if the
+/// sequences stops.
 pub(super) fn tidied(subject: &Subject<'_>, steps: &[Step], numbering: Numbers) -> Option<Vec<Step>> {
     let mut of_seeds: Vec<(Replies, Vec<_>)> = Vec::new();
     for seed in SEEDS_OF_LINKS {

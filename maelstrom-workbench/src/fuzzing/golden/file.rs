@@ -31,7 +31,7 @@ const CONFLICT_MARKERS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"]
 
 #[derive(Debug)]
 pub(crate) struct GoldenFile {
-    /// The comments above the first series, without the version.
+    /// The comments above the first sequence, without the version.
     comments: Vec<String>,
     pub(super) sequences: Vec<CallSequence>,
     /// A file of version 1 keeps that version, so that its diff shows only what the node has changed.
@@ -81,7 +81,7 @@ impl GoldenFile {
             version = text.parse::<u64>().ok();
         }
 
-        // A person may have added a series below that line.
+        // A person may have added a sequence below that line.
         let is_end = |text: &str| text.trim_start().eq_ignore_ascii_case(END);
         if version > Some(1) && !lines().any(|(_, text)| is_end(text)) {
             let cause = format!(
@@ -195,7 +195,8 @@ fn read_step(text: &str) -> Result<(Step, Option<&str>), String> {
     }
 }
 
-/// Returns the blocks of each series, without the writes that an earlier series has after the same beginning.
+/// Returns the blocks of each sequence, without the writes that an earlier sequence has after the same
+/// beginning.
 pub(super) fn abridged(all: &[CallSequence]) -> Vec<Vec<Block>> {
     let mut shown: BTreeMap<Vec<String>, &[String]> = BTreeMap::new();
     let mut abridged = Vec::new();

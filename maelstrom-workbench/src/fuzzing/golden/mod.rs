@@ -9,13 +9,13 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`choice`] | the series that show what a guided search has found |
-//! | [`reads`], [`checks`] | the reads that end a series, and what each shows |
+//! | [`choice`] | the sequences that show what the fuzzer has found |
+//! | [`reads`], [`checks`] | the reads that end a sequence, and what each shows |
 //! | [`probes`], [`twins`] | their arguments, and other data that they must not show |
-//! | [`omissions`], [`unreadable`] | the series that can't be recorded, and the calls that the node no longer reads |
-//! | [`titles`] | the comment above a series |
-//! | [`rendering`], [`random_values`] | the lines of a series, whatever random numbers the node draws |
-//! | [`file`](mod@file), [`notation`] | the text of a record, and of a value in it |
+//! | [`omissions`], [`unreadable`] | the sequences that can't be recorded, and the calls that the node no longer reads |
+//! | [`titles`] | the comment above a sequence |
+//! | [`rendering`], [`random_values`] | the lines of a sequence, whatever random numbers the node draws |
+//! | [`file`](mod@file), [`notation`] | the text of a golden file, and of a value in it |
 
 mod checks;
 mod choice;
@@ -52,7 +52,8 @@ const SEEDS_OF_CHANGE: u64 = 12;
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
 impl GoldenFile {
-    /// Ends each series before the step after which an assumption does not hold. Returns a warning if any has such a step.
+    /// Ends each sequence before the step after which an assumption does not hold. Returns a warning if any
+    /// has such a step.
     pub(crate) fn keep_to_assumptions(&mut self, subject: &Subject<'_>) -> Option<String> {
         let mut first = None;
         let mut count = 0;
@@ -101,7 +102,7 @@ impl GoldenFile {
     /// Replaces the replies and the writes by the node's.
     ///
     /// # Errors
-    /// If a series can't be recorded, as when the node panics in it.
+    /// If a sequence can't be recorded, as when the node panics in it.
     pub(crate) fn accept(&mut self, subject: &Subject<'_>) -> Result<(), String> {
         for sequence in &mut self.sequences {
             let Some(blocks) = sequence.changed(subject).or_else(|| sequence.unabridged(subject)) else {
@@ -136,7 +137,7 @@ impl GoldenFile {
         Ok(())
     }
 
-    /// Returns the handlers that have not succeeded in any of its series.
+    /// Returns the handlers that have not succeeded in any of its sequences.
     pub(crate) fn handlers_without_success(&self, subject: &Subject<'_>) -> BTreeSet<String> {
         let mut kinds: BTreeSet<String> = subject.load.handlers().map(|it| it.kind.clone()).collect();
 
@@ -187,7 +188,7 @@ impl GoldenFile {
         omissions.warnings(&subject.load)
     }
 
-    /// Describes the handlers that no series calls, unless the test accepts that.
+    /// Describes the handlers that no sequence calls, unless the test accepts that.
     pub(crate) fn lack(&self, subject: &Subject<'_>) -> Option<String> {
         let called = self.called_handlers();
         let kinds = subject.load.handlers().map(|handler| &handler.kind);

@@ -10,7 +10,7 @@ use crate::{
     harness::derived::{Allowance, DerivedLoad},
 };
 
-/// Why a series is left out.
+/// Why a sequence is left out.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Omission {
     /// The replays of this step differ only in the order of some values.

@@ -18,14 +18,14 @@ use crate::{
     },
 };
 
-/// These bound the calls of one handler after one series, and the values of a single field.
+/// These bound the calls of one handler after one sequence, and the values of a single field.
 const MAX_PROBES: usize = 32;
 const MAX_OWN_VALUES: usize = 6;
 /// Numbers that select all, some or none of a sequence's few entries when they are used as an offset, a limit
 /// or a threshold.
 const NUMBERS: [i128; 3] = [0, 100, 1];
 
-/// The numbers and texts in the calls of a series that have had an effect, the latest first.
+/// The numbers and texts in the calls of a sequence that have had an effect, the latest first.
 pub(super) struct OwnValues(Vec<Known>);
 
 impl OwnValues {

@@ -1,7 +1,8 @@
 //! Detects the random values in a call sequence, and replaces them by placeholders that name their origin.
 //!
-//! The series is replayed with several seeds. A number, a text or a key is random if the other replays lack it at its place. That
-//! needs no help from the node, and also covers what follows from a draw, such as a salted hash.
+//! The sequence is replayed with several seeds. A number, a text or a key is random if the other replays lack
+//! it at its place. That needs no help from the node, and also covers what follows from a draw, such as a
+//! salted hash.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -62,7 +62,7 @@ pub(super) fn add(
     for read in reads.iter().filter(|read| handlers.contains(&read.handler.kind)) {
         let Some(sequence) = sequence_with_twins(subject, read, all, &probes) else { continue };
 
-        // A new series with which this one begins would only be repeated.
+        // A new sequence with which this one begins would only be repeated.
         if let Some(index) = (known..all.len()).find(|index| sequence.blocks.starts_with(&all[*index].blocks))
         {
             probes[index] = probes_of(index, &sequence);
@@ -86,7 +86,8 @@ pub(super) fn add(
     }
 }
 
-/// If some parameter of a read decides its reply in no series, returns a series in which twins make it decide.
+/// If some parameter of a read decides its reply in no sequence, returns a sequence in which twins make it
+/// decide.
 fn sequence_with_twins(
     subject: &Subject<'_>,
     read: &Read<'_>,
@@ -124,7 +125,7 @@ fn sequence_with_twins(
     })
 }
 
-/// Removes the probe with the most new checks, and returns it with the index of its series.
+/// Removes the probe with the most new checks, and returns it with the index of its sequence.
 fn take_best(probes: &mut [Vec<Probe>], shown: &BTreeSet<u64>, is_essential: bool) -> Option<(usize, Probe)> {
     let new = |checks: &BTreeSet<u64>| checks.iter().filter(|check| !shown.contains(check)).count();
     let all = probes.iter().enumerate().flat_map(|(sequence, probes)| {
@@ -185,7 +186,7 @@ struct Size {
 }
 
 impl Size {
-    /// An empty line comes before each series.
+    /// An empty line comes before each sequence.
     fn of(lines: impl Iterator<Item = String>, sequences: usize) -> Self {
         lines.fold(Self { lines: sequences, bytes: sequences }, |size, line| Self {
             lines: size.lines + 1,

@@ -30,14 +30,14 @@ pub(super) struct Block {
     /// The reply that has come within the step.
     pub(super) reply: Option<String>,
     pub(super) details: Vec<String>,
-    /// Whether the file leaves the details out, since an earlier series begins in the same way.
+    /// Whether the file leaves the details out, since an earlier sequence begins in the same way.
     pub(super) is_abridged: bool,
 }
 
 /// Ends the line of an abridged block.
 pub(super) const ELLIPSIS: &str = " …";
 
-/// The blocks of a series, with the number of seeds that give them.
+/// The blocks of a sequence, with the number of seeds that give them.
 pub(super) struct Renderings(BTreeMap<Vec<Block>, usize>);
 
 /// A reply or a write, with its values as the node has made them.

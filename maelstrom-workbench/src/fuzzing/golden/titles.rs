@@ -16,7 +16,7 @@ use crate::{
 /// A title names no more handlers or changes than this.
 const MAX_NAMES: usize = 3;
 
-/// Gives a title of its own to each series without a comment, from this index on.
+/// Gives a title of its own to each sequence without a comment, from this index on.
 pub(super) fn add(subject: &Subject<'_>, all: &mut [CallSequence], first: usize) {
     let mut taken: BTreeSet<String> = all.iter().filter_map(|it| it.comments.first().cloned()).collect();
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
@@ -42,7 +42,7 @@ pub(super) fn add(subject: &Subject<'_>, all: &mut [CallSequence], first: usize)
     }
 }
 
-/// Names the step that a series leads up to, and the last write, wait or restart before it.
+/// Names the step that a sequence leads up to, and the last write, wait or restart before it.
 pub(super) fn topic(sequence: &CallSequence) -> String {
     let name = |index: usize| match &sequence.steps[index + 1] {
         Step::Call(call) => call.kind.as_str(),
@@ -59,7 +59,7 @@ pub(super) fn topic(sequence: &CallSequence) -> String {
     }
 }
 
-/// Returns the index of the block that a series leads up to, unless nothing changes in it.
+/// Returns the index of the block that a sequence leads up to, unless nothing changes in it.
 fn main_block(sequence: &CallSequence) -> Option<usize> {
     let last = (0..sequence.blocks.len()).rfind(|index| is_change(sequence, *index))?;
 

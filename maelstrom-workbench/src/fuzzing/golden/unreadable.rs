@@ -31,7 +31,7 @@ struct UnreadableCall {
     index: usize,
     kind: String,
     cause: String,
-    /// Whether it has changed nothing, so that the series can go on without it.
+    /// Whether it has changed nothing, so that the sequence can go on without it.
     is_read: bool,
 }
 
@@ -54,10 +54,11 @@ impl Dropped {
 }
 
 impl GoldenFile {
-    /// Drops each unreadable read, and each series with another unreadable call.
+    /// Drops each unreadable read, and each sequence with another unreadable call.
     ///
     /// # Errors
-    /// If that series has a call without its reply yet. A person has just written that call, and it may be nowhere else.
+    /// If that sequence has a call without its reply yet. A person has just written that call, and it may be
+    /// nowhere else.
     pub(crate) fn drop_unreadable(&mut self, subject: &Subject<'_>) -> Result<Dropped, String> {
         let mut dropped = Dropped::default();
 

@@ -116,7 +116,7 @@ struct ModelState<M> {
     /// `None` if it has not started.
     node: Option<M>,
     stored: Snapshot,
-    /// What tells states apart in `stored`. The rest follows from the node's durable fields.
+    /// The part that distinguishes states in `stored`. The rest follows from the node's durable fields.
     beside_fields: Batch,
 }
 

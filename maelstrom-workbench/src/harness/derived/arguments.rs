@@ -37,7 +37,7 @@ const KEEP_MADE: f64 = 0.85;
 const KEEP_CHOSEN: f64 = 0.5;
 /// The probability of preferring the calls that share an argument with this one.
 const PREFER_RELATED: f64 = 0.7;
-/// A value is drawn from so many of the latest candidates.
+/// The possible numbers of latest candidates among which a value is drawn.
 const RECENT_CANDIDATES: [usize; 4] = [1, 3, 8, usize::MAX];
 
 /// The weights of each [`Class`], against [`Style::novelty`] for a new value.

@@ -1,7 +1,8 @@
 //! Generates the calls of a derived load in one run.
 //!
-//! Among many handlers, independent calls seldom get through a series such as `checkout`, `pay`, `ship` and `refund`. So some calls
-//! are *follow-ups*: they take the values of a recent call, preferably of a handler that seldom succeeds, to a handler that suits them.
+//! Among many handlers, independent calls seldom get through a call sequence such as `checkout`, `pay`,
+//! `ship` and `refund`. So some calls are *follow-ups*: they take the values of a recent call, preferably of
+//! a handler that seldom succeeds, to a handler that suits them.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -36,7 +37,7 @@ pub(crate) struct Caller {
     pub(crate) unix_time: Duration,
 }
 
-/// A call as the guided phase makes it.
+/// A call as the fuzzer makes it.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) number: u64,

@@ -15,7 +15,7 @@ use maelstrom::{
 pub(crate) struct DataOwners {
     /// The first version that declares each.
     declared: BTreeMap<DataName, usize>,
-    /// A conversion reads the data only once, so its claim lasts.
+    /// The data that has been claimed. A migration reads the data only once, so its claim is kept.
     claimed: BTreeSet<DataName>,
 }
 

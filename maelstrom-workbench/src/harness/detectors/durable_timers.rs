@@ -143,7 +143,7 @@ impl TimerWatch {
         }
     }
 
-    /// Forgets the timers of a node whose life has ended. Its next life reports them anew.
+    /// Forgets the timers of a node that has stopped. It reports them again after its restart.
     pub(crate) fn forget(&mut self, node: usize) {
         self.pending.retain(|(owner, _)| *owner != node);
         self.failing.retain(|(owner, ..), _| *owner != node);

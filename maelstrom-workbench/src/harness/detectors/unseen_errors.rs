@@ -69,8 +69,8 @@ impl UnseenErrors {
         }
     }
 
-    /// Examines a message that a node has sent, for its refusal of another node's request that it can't read. Callers often
-    /// treat that like a time-out.
+    /// Examines a message that a node has sent, for its refusal of another node's request that it can't read.
+    /// Callers often treat that like a timeout.
     #[inline]
     pub(crate) fn sent(&mut self, line: TypedLine<'_>) {
         if line.leading_type == Some("error")

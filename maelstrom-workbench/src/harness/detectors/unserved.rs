@@ -221,7 +221,8 @@ impl<'w> Unserved<'w> {
             drawn().filter(|(probe, _)| Some(probe.node) == first_node).map(as_call).collect();
 
         owed.retain(|owed| {
-            // Nodes that have replied with an error of the model don't wait in its place. So a `cas` has no excuse, but a blocking lock has.
+            // Nodes that have replied with an error of the model don't wait in its place. So a `cas` has to
+            // be answered, but a request for a blocking lock need not be.
             let excuses = |error: &str| {
                 owed.need != Need::Service
                     || owed.errors.values().any(|code| code.name() == error)

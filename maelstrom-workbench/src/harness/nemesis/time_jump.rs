@@ -1,6 +1,6 @@
 //! Jumps of time: how long and how frequent they are, and how reports name them.
 //!
-//! A jump is an instant. It has no window, and excuses no missing reply.
+//! A jump is an instant. It has no window, and does not justify a missing reply.
 
 use std::time::Duration;
 

@@ -4,11 +4,12 @@
 //! change the cluster. The scheduler keeps the [`Memory`] of each property, since only it knows which
 //! snapshots belong to one run.
 //!
-//! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
-//! which sees messages instead of scenes.
+//! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that
+//! [`traffic`] stops, which sees messages instead of snapshots.
 //!
-//! After each event that can change a scene, the scheduler evaluates the properties before anything else happens. A liveness
-//! property that can't remember anything is evaluated only at the end, unless the run is to explain its failure.
+//! After each event that can change a snapshot, the scheduler evaluates the properties before anything else
+//! happens. A liveness property that can't remember anything is evaluated only at the end, unless the run is
+//! to explain its failure.
 
 mod abridgement;
 mod assumptions;
@@ -72,18 +73,20 @@ pub(crate) struct Property {
     pub(crate) remembers: Arc<AtomicBool>,
 }
 
-/// Selects the properties that a [`Monitor`] evaluates in a scene. Only a search that branches uses other modes than the first.
+/// Selects the properties that a [`Monitor`] evaluates in a snapshot. Only a search that branches uses other
+/// modes than the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Evaluation {
     /// Evaluates a reachability property until it has held once.
     UntilReached,
-    /// Evaluates reachability properties in each scene, so that [`Monitor::holding`] is current.
+    /// Evaluates reachability properties in each snapshot, so that [`Monitor::holding`] is current.
     Continuous,
-    /// Evaluates only the properties that have a memory to fill, since an earlier run has passed the same scenes.
+    /// Evaluates only the properties that have a memory to fill, since an earlier run has passed the same
+    /// snapshots.
     MemoriesOnly,
 }
 
-/// Evaluates the properties of a test in the scenes that a scheduler shows it.
+/// Evaluates the properties of a test in the snapshots that a scheduler shows it.
 pub(crate) struct Monitor {
     watched: Vec<Watched>,
     /// Whether a violation that [`observe`](Self::observe) finds shows the states of the nodes.
@@ -102,7 +105,7 @@ struct Watched {
     values: Option<String>,
     /// What it is if it does not hold again.
     lapse: Option<PropertyViolation>,
-    /// Whether it has asked for the time in a scene that has none.
+    /// Whether it has asked for the time in a snapshot that has none.
     lacks_time: bool,
     has_used_memory: bool,
     /// Whether it is evaluated only at the end.
@@ -124,7 +127,7 @@ impl Monitor {
             convergence: Convergence::default(),
         };
 
-        // No property may fail in a scene that an assumption rules out.
+        // No property may fail in a snapshot that an assumption rules out.
         let (assumed, others): (Vec<_>, Vec<_>) = properties.iter().partition(|it| it.when == When::Assumed);
         Self {
             watched: assumed.into_iter().chain(others).cloned().map(watch).collect(),
@@ -133,7 +136,8 @@ impl Monitor {
         }
     }
 
-    /// Evaluates all liveness properties in each scene, so that a violation can say when its property stopped holding.
+    /// Evaluates all liveness properties in each snapshot, so that a violation can say when its property
+    /// stopped holding.
     pub(crate) fn follow_liveness(&mut self) {
         for watched in &mut self.watched {
             watched.is_deferred = false;
@@ -148,7 +152,7 @@ impl Monitor {
         }
     }
 
-    /// Whether a deferred property has used its memory after all, which then lacked the earlier scenes.
+    /// Whether a deferred property has used its memory after all, which then lacked the earlier snapshots.
     pub(crate) fn has_deferred_wrongly(&self) -> bool {
         self.watched.iter().any(|watched| watched.is_deferred && watched.has_used_memory)
     }
@@ -176,13 +180,13 @@ impl Monitor {
         })
     }
 
-    /// Whether no scene matters any more, except for that at the end.
+    /// Whether no snapshot matters any more, except for that at the end.
     pub(crate) fn waits_for_end(&self) -> bool {
         let waits = |it: &Watched| it.is_deferred || it.is_convergence() && it.convergence.has_differed;
         self.watched.iter().all(waits)
     }
 
-    /// Whether a liveness property has shown that it depends on the scenes before the end.
+    /// Whether a liveness property has shown that it depends on the snapshots before the end.
     pub(crate) fn has_liveness_with_memory(&self) -> bool {
         self.of_kind(When::Eventually).any(|watched| watched.has_used_memory)
     }
@@ -265,7 +269,7 @@ impl Monitor {
         Ok(())
     }
 
-    /// Like [`observe`](Self::observe), for a scene that no other property sees.
+    /// Like [`observe`](Self::observe), for a snapshot that no other property sees.
     pub(crate) fn observe_assumptions(
         &mut self,
         snapshot: &ClusterSnapshot<'_>,
@@ -275,7 +279,7 @@ impl Monitor {
         self.observe(snapshot, &mut memories[..assumptions], Moment::EndOfTrace)
     }
 
-    /// Returns the liveness properties that do not hold in the last observed scene.
+    /// Returns the liveness properties that do not hold in the last observed snapshot.
     pub(crate) fn unmet_liveness(&self) -> impl Iterator<Item = PropertyViolation> {
         let unmet = self.of_kind(When::Eventually).filter(|watched| !watched.holds);
 
@@ -366,7 +370,7 @@ impl Watched {
         }
     }
 
-    /// Returns whether it holds, or `None` if this scene can't tell.
+    /// Returns whether it holds, or `None` if this snapshot can't tell.
     fn evaluate(
         &mut self,
         snapshot: &ClusterSnapshot<'_>,
@@ -391,18 +395,19 @@ impl Watched {
         result
     }
 
-    /// Whether the property needs no scene that an earlier run of the test has had.
+    /// Whether the property needs no snapshot that an earlier run of the test has had.
     fn may_skip_known_snapshots(&self) -> bool {
         match self.property.when {
-            // The earlier run has evaluated these in each scene, so it has shown whether they remember anything.
+            // The earlier run has evaluated these in each snapshot, so it has shown whether they remember
+            // anything.
             When::Always | When::Assumed => !self.property.remembers.load(Relaxed),
             When::Sometimes => !self.has_used_memory,
             When::Eventually => false,
         }
     }
 
-    /// Evaluates a reachability property that has held already. Only searches do that, so it must not change the run: a panic counts
-    /// as false, and reading the time causes no further scenes.
+    /// Evaluates a reachability property that has held already. Only searches do that, so it must not change
+    /// the run: a panic counts as false, and reading the time causes no further snapshots.
     fn follow(&mut self, snapshot: &ClusterSnapshot<'_>, memory: &Memory, moment: Moment<'_>) {
         self.has_lapsed = !matches!(self.evaluate(snapshot, memory, moment), Ok(Some(true)));
         memory.has_read_time.set(false);

@@ -80,8 +80,9 @@ impl Run {
         })
     }
 
-    /// Whether a node has served none of its final operations of some function. In a varied run, silence may be a backlog, so the
-    /// repetition of the request decides. A node that joins, leaves or loses its disk excuses errors there.
+    /// Whether a node has served none of its final operations of some function. In a varied run, silence may
+    /// be a backlog, so the repetition of the request decides. Errors are tolerated at a node that joins,
+    /// leaves or loses its disk.
     fn lacks_final_operation(&self, is_as_given: bool) -> bool {
         use NodeChange::{DiskLoss, Join, Leave};
 

@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// The number of ignored members that get a warning. They usually repeat in each step.
+/// The number of ignored fields that get a warning. They usually repeat in each step.
 const MAX_IGNORED: usize = 3;
 /// As for the options of a run.
 const MAX_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -33,7 +33,7 @@ impl<'t> Parsed<'t> {
     pub(super) fn new(text: &'t str, max_steps: usize) -> Result<Self, InputError> {
         let file = Json::parse(text)?.members()?;
 
-        // A newer file need not have the other members.
+        // A newer file need not have the other fields.
         if let Ok(version) = file.required(format_version::KEY) {
             let found = excerpt(&version.value()?.to_string());
             Format::Schedule.check(&found).map_err(|error| version.error(error))?;
@@ -131,7 +131,7 @@ fn fault(name: Json<'_>, details: &Value, nodes: &[String]) -> Result<Fault, Inp
     Fault::from_details(&text, details, nodes).map_err(|error| name.error(error))
 }
 
-/// Checks the members of a fault's value that have a default or a range.
+/// Checks the fields of a fault's value that have a default or a range.
 fn check_details(
     fault: &Fault,
     details: Option<Json<'_>>,
@@ -168,7 +168,7 @@ fn check_details(
     }
 }
 
-/// Refuses misspelt members, and warns about other unknown ones.
+/// Refuses misspelt fields, and warns about other unknown ones.
 fn check_names(
     members: &Members<'_>,
     known: &[&str],

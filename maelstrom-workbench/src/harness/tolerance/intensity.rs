@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The hardest of each thing that a schedule does.
+/// The worst case of each aspect of a schedule's faults.
 #[derive(Clone, Debug)]
 pub(crate) struct FaultIntensity {
     /// The greatest share of a role that a kind of fault hits at once.
@@ -84,8 +84,9 @@ impl FaultIntensity {
         walk.intensity
     }
 
-    /// Whether it is within what a test allows, given the strain of one of that test's runs. Only the run tells what the
-    /// targets of a fault mean for its cluster, and how long its nodes take to start.
+    /// Whether this intensity is within what a test allows, given the intensity of one of that test's runs.
+    /// Only the run tells what the targets of a fault mean for its cluster, and how long its nodes take to
+    /// start.
     pub(crate) fn is_within(&self, tolerance: &Tolerance, known: &Self) -> bool {
         let keeps_share = |(target, share)| known.shares.get(target).is_some_and(|known| share <= known);
         let keeps_length = |(kind, length): (&FaultKind, &Duration)| {

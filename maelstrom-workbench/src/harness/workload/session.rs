@@ -92,7 +92,7 @@ pub trait Session: fmt::Debug {
 
     /// Continues an operation with the reply to its last request.
     ///
-    /// Not called for errors and time-outs, which end the operation.
+    /// Not called for errors and timeouts, which end the operation.
     ///
     /// # Errors
     /// If the reply is malformed. The error describes what is wrong with it, and makes the operation's outcome

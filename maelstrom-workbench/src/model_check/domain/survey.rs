@@ -147,7 +147,7 @@ impl Survey {
     }
 }
 
-/// Tells the ways through a load apart. The rounds of a loop make no difference.
+/// Distinguishes the paths through a load. The rounds of a loop make no difference.
 fn branch(call: &Call) -> Digest {
     let bounds: BTreeSet<u64> = call.draws.iter().map(|drawn| drawn.bound).collect();
     Digest::of((&call.op.f, bounds))

@@ -14,7 +14,7 @@ pub(super) struct Summaries {
     pub(super) ids: FastMap<Digest, HistoryId>,
     /// The bound on the operations of clients without a script.
     max_operations: usize,
-    /// Whether nobody tells these clients or the ids of their requests apart.
+    /// Whether nothing distinguishes between these clients, or between the ids of their requests.
     has_anonymous_clients: bool,
 }
 

@@ -496,7 +496,7 @@ impl TraceRecording {
         }
     }
 
-    /// Returns a client's process at a node, and makes room for it among the run's clients.
+    /// Returns a client's process at a node, and adds a place for it among the run's clients.
     fn begin_process(&mut self, context: Context<'_>, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);

@@ -47,7 +47,7 @@ pub(crate) struct Plan<'p> {
 /// What a pass has wrongly taken to make no difference.
 enum Difference {
     Clocks,
-    /// A node tells requests apart by their ids.
+    /// A node distinguishes requests by their ids.
     RequestIds,
     HiddenState,
     Reduction(Refutation),

@@ -6,11 +6,13 @@
 use super::{Plan, search, search_within};
 use crate::model_check::{Bounds, Exploration, state_space::Limits, watch::Watch};
 
-/// A search for the same failure has this many times the states of the first search, and at least so many states.
+/// A search for the same failure may visit this many times the states of the first search, and at least
+/// `MIN_STATES`.
 const STATES_PER_STATE: usize = 10;
 const MIN_STATES: usize = 100_000;
 
-/// After a pass, it has the states and the executed steps of the first search, and at least so many of each.
+/// The minimum budget of states, and of executed steps, for the second search after a pass. Otherwise it gets
+/// as many as the first search has used.
 const MIN_WORK: usize = 10_000;
 
 /// Adds what a search with one clock shows, if that can be anything new.

@@ -29,7 +29,7 @@ impl CutOff {
         Self { start: Some(AwakeInstant::now()), ..Self::default() }
     }
 
-    /// Fails if a step that has waited for so long has to end.
+    /// Fails if a step has to be interrupted, given the time that it has `waited`.
     pub(super) fn check(&self, waited: Duration) -> io::Result<()> {
         if !is_interrupted() || self.start.map_or(waited, AwakeInstant::elapsed) < GRACE {
             return Ok(());

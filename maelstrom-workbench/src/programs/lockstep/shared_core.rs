@@ -43,7 +43,7 @@ impl SharedCore {
         if place.replace(assignment.core) != Some(assignment.core) {
             system::restrict(Some(program), &[assignment.core]);
         }
-        // The system then wakes this thread for the answer wherever there is room.
+        // The system then wakes this thread for the answer on whichever core is free.
         if now >= assignment.until {
             self.leave();
         }

@@ -176,7 +176,7 @@ impl Trial {
     ) -> io::Result<Self> {
         let mut process = NodeProcess::start("n1", program, command, None, false, usize::MAX, false)?;
         process.input.push(line);
-        // The pipe has room for it. A program that has closed the pipe is noticed by its exit.
+        // The line fits into the pipe. A program that has closed the pipe is noticed by its exit.
         let _ = process.write();
 
         let time = ProgramTime::start(process.group);

@@ -106,7 +106,8 @@ impl MessageSample {
 mod tests {
     use super::*;
 
-    /// Samples so many messages, one each µs, of which every thousandth belongs to the failure, and returns their numbers.
+    /// Samples the given number of messages, one each µs, of which every thousandth belongs to the failure,
+    /// and returns their numbers.
     fn sample(count: u64, focus: i64) -> Vec<u64> {
         let is_pinned = |message: &SampledMessage| message.id.is_multiple_of(1_000);
         let mut sample = MessageSample::new(focus);

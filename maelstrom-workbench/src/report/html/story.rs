@@ -58,7 +58,8 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     steps
 }
 
-/// Returns the entries of the story, and the operations that show the failure, for which it may have had no room.
+/// Returns the entries of the story, and the operations that show the failure, which the story may have left
+/// out for lack of space.
 fn told_steps(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     let extent = if data.info.shrunk.is_some() { Telling::Shrunk } else { Telling::Excerpt };
     let mut entries = if run.has_story() { run.story_entries(extent) } else { Vec::new() };

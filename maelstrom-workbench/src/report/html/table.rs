@@ -14,7 +14,7 @@ use crate::{
     harness::{checker::format, record::RECOVERY_BEGINS},
 };
 
-/// A message is late if it takes this long, in µs, and so many times as long as most.
+/// A message is late if it takes at least this long, in µs, and `LATE_FACTOR` times as long as most messages.
 const MIN_LATE: i64 = 20_000;
 const LATE_FACTOR: i64 = 4;
 /// The number of the message of a step that has none.

@@ -26,7 +26,7 @@ pub(super) fn cut(text: &str, max: usize) -> String {
 
 /// Returns a value as JSON, [cut], without formatting all of a long one.
 pub(super) fn cut_json(value: &Value, max: usize) -> String {
-    // Writing fails when this is full. It has room for a whole character beyond the limit.
+    // Writing fails when this is full. Its capacity exceeds the limit by one whole character.
     let mut start = vec![0; max + size_of::<char>()];
     let mut rest = start.as_mut_slice();
     let _ = serde_json::to_writer(&mut rest, value);

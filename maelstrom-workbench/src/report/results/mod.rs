@@ -101,7 +101,7 @@ pub fn net(run: &Run) -> Value {
     ])
 }
 
-/// Returns those members of the results that depend on the checkers.
+/// Returns those fields of the results that depend on the checkers.
 pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
     let reasons = run.reasons();
     let decisive = run.diagnostics().filter(|diagnostic| diagnostic.severity >= Severity::Unknown);
@@ -150,7 +150,7 @@ pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run 
     run.read_back()
 }
 
-/// Returns a member of the results as typed data. `None` if there is none, or one of another version.
+/// Returns a field of the results as typed data. `None` if there is none, or one of another version.
 pub fn member<T: DeserializeOwned>(results: &Value, name: &str) -> Option<T> {
     serde_json::from_str(&results.get(name)?.to_string()).ok()
 }

@@ -62,7 +62,8 @@ pub(super) struct Files {
 /// What the run and the thread share.
 struct Shared {
     state: Mutex<State>,
-    /// Wakes the thread when the buffer is full, or nothing more will come, and the run when the buffer has room again.
+    /// Wakes the thread when the buffer is full, or nothing more will come, and the run when the buffer has
+    /// free space again.
     changed: Condvar,
     max_buffered: usize,
 }
@@ -151,7 +152,7 @@ impl Drop for Recorder {
 }
 
 impl Shared {
-    /// Adds to the buffer, when it has room. The thread never locks it for long.
+    /// Adds to the buffer, when it has free space. The thread never locks it for long.
     fn add(&self, add: impl FnOnce(&mut Buffer)) {
         let is_full = |state: &mut State| state.buffer.len() >= self.max_buffered && !state.is_closed;
         let mut state =

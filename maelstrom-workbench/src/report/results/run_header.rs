@@ -16,8 +16,8 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// The content of `run.json`. With the history and the journal so far, it makes a report of a run that is still running, or
-/// that was aborted. `results.json` has members of the same names.
+/// The content of `run.json`. With the history and the journal so far, it makes a report of a run that is
+/// still running, or that was aborted. `results.json` has fields of the same names.
 ///
 /// ```
 /// use maelstrom_workbench::{cluster::ClusterOptions, results::RunHeader, run_report::RunInfo, workload::Echo};

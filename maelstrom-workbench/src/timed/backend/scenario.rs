@@ -24,7 +24,8 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
+/// The default timeout of a scenario's calls. Clusters take longer to recover than their nodes wait for each
+/// other.
 pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 type ScenarioFuture = Pin<Box<dyn Future<Output = Result<(), ScenarioError>>>>;
@@ -93,7 +94,7 @@ impl ScenarioRun {
         };
         let (engines, contexts): (_, Vec<_>) = (0..).zip(names).map(start).unzip();
 
-        // By the former rules there is one client for all.
+        // Under the rules of earlier releases, all scenarios share one client.
         let controls = contexts
             .iter()
             .cycle()

@@ -26,7 +26,7 @@ impl Cluster<'_> {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
 
-        // A node that the setup starts is no fault, so it excuses no later error or silence.
+        // A node that the setup starts is not a fault, so it justifies no later error or missing reply.
         if !matches!(self.phases.current, Phase::SetupScript { .. }) {
             self.faults.note(step, &self.nodes.roster, &self.transport, &self.recording.run, has_idled);
         }

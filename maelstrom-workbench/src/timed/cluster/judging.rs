@@ -20,9 +20,9 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// What the verdict needs to know of the cluster at the end of its run.
+/// The state of the cluster at the end of its run, as far as the verdict needs it.
 pub(super) struct EndState {
-    /// Whether nothing excuses a node that does not serve.
+    /// Whether nothing has happened that would justify a node not serving requests.
     was_undisturbed: bool,
     running: BTreeSet<usize>,
     loop_warning: Option<String>,

@@ -22,7 +22,7 @@ use crate::{
 };
 
 impl Cluster<'_> {
-    /// Sends a request, and starts its time-out.
+    /// Sends a request, and starts its timeout.
     pub(super) fn send_request(&mut self, requester: Requester, header: RequestHeader, body: &RequestBody) {
         let message =
             self.clients.request(self.now(), requester, header, body, &self.config, &mut self.transport);
@@ -112,7 +112,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Passes on the body of a reply, or `None` after a time-out.
+    /// Passes on the body of a reply, or `None` after a timeout.
     fn complete_request(&mut self, client: Address, requester: Requester, reply: Option<Value>) {
         match requester {
             Requester::Handshake(node, Stage::Init) => {
@@ -280,7 +280,8 @@ impl Cluster<'_> {
         self.main_phase.derived = Some(Box::new(DerivedCalls::new(load)));
     }
 
-    /// Gives each of so many scripts a client. Returns their names, if the run has a scenario or a setup.
+    /// Gives each of the given number of scripts a client. Returns their names, if the run has a scenario or
+    /// a setup.
     pub(crate) fn connect_scenarios(&mut self, count: usize) -> Option<Vec<Arc<str>>> {
         Some(self.clients.scenario.as_mut()?.connect(count, &self.config, &mut self.transport))
     }
@@ -297,7 +298,7 @@ impl Cluster<'_> {
         self.send(prepared.message);
     }
 
-    /// Records a time-out for each call whose scenario no longer `waits` for the reply to its `msg_id`.
+    /// Records a timeout for each call whose scenario no longer `waits` for the reply to its `msg_id`.
     pub(crate) fn time_out_calls(&mut self, waits: impl Fn(usize, u64) -> bool) {
         if let Some(scenario) = &mut self.clients.scenario {
             scenario.time_out_calls(waits, &mut self.recording);

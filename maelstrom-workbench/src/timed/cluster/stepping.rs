@@ -341,7 +341,7 @@ impl Cluster<'_> {
         let workers = &self.main_phase.workers;
 
         if let Some(FinalOperation { worker, op, .. }) = self.phases.take_final_operation(self.now()) {
-            // If no node is left, their time-outs show that nothing was read.
+            // If no node is left, their timeouts show that nothing was read.
             if !workers.is_idle(worker) || workers.are_all_idle() {
                 self.invoke(worker, op);
             }

@@ -29,15 +29,16 @@ pub struct Coverage {
     branches: usize,
     handlers: HandlerCoverage,
     pub(crate) has_valid_run: bool,
-    /// The number of runs whose verdict is unknown, apart from those that were excused or have ended early.
+    /// The number of runs whose verdict is unknown, apart from those that were discounted or have ended
+    /// early.
     pub(super) skipped_runs: u64,
     /// The numbers of [short runs](super::short_runs) by strategy, which no other count includes, and how many more were skipped.
     short_runs: BTreeMap<&'static str, usize>,
     skipped_short_runs: usize,
-    /// The length of the guided phase, if the search has had one.
+    /// The length of the fuzzing phase, if the search has had one.
     pub(crate) guided_steps: Option<u64>,
     pub(crate) guided_early_ends: EarlyEnds,
-    /// The number of excused runs, by what has failed in them. They cover nothing.
+    /// The number of discounted runs, by what has failed in them. They cover nothing.
     discounted: BTreeMap<String, usize>,
     pub(crate) early_ends: EarlyEnds,
 }
@@ -92,7 +93,7 @@ impl Coverage {
         *self.discounted.entry(expectation).or_default() += 1;
     }
 
-    /// Returns a sentence for each expectation whose failures were excused.
+    /// Returns a sentence for each expectation whose failures were discounted.
     pub(crate) fn discounted(&self) -> impl Iterator<Item = String> {
         self.discounted.iter().map(|(expectation, runs)| {
             let runs = format::count(*runs, "varied run");
@@ -113,7 +114,7 @@ impl Coverage {
         format!("no failure in {} runs{but}{}", self.judged_runs() - self.skipped_runs, others.join(" and "))
     }
 
-    /// The number of runs that were not excused.
+    /// The number of runs that were not discounted.
     pub(crate) fn judged_runs(&self) -> u64 {
         self.strategies.iter().map(|strategy| strategy.runs).sum()
     }

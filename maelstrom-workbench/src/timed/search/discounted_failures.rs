@@ -18,13 +18,14 @@ use crate::{
 };
 
 pub(super) struct DiscountedFailure {
-    /// What has failed, for people.
+    /// A description of what has failed, for the user.
     pub(super) expectation: String,
     /// Whether the search can no longer be valid: no control run has shown that the load is the cause.
     pub(super) is_doubtful: bool,
 }
 
-/// What a problem of a varied run is due to. Of several problems, the one with the first of these counts.
+/// The cause of a problem in a run with a varied load. Of several problems, the one with the first of these
+/// counts.
 enum FailureCause {
     /// The search reports the failure. An overloaded run comes with the part of its schedule that fails too.
     Nodes(Option<Schedule>),
@@ -102,14 +103,16 @@ impl FailureCause {
     }
 }
 
-/// Decides what a problem is due to. The load is blamed only with evidence, since a search that blames it can still pass.
+/// Determines the cause of a problem. It names the load only with evidence, since the search can then still
+/// pass.
 fn find_cause(
     kind: &DiagnosticKind,
     controls: &mut ControlRuns<'_>,
     varied: &ClusterOptions,
     own_load: &Schedule,
 ) -> FailureCause {
-    // No load excuses a crash or a breach of the protocol. Only the test's own expectations are written for its load.
+    // A crash or a protocol violation counts under any load. Only the test's own expectations are written for
+    // its load.
     if !kind.is_of_test() {
         return FailureCause::Nodes(None);
     }

@@ -58,7 +58,7 @@ pub(super) struct Searcher<'s> {
     /// The schedule of the first plain run, which has the test's own load.
     own_load: OnceLock<Schedule>,
     time_scales: OnceLock<TimeScales>,
-    /// For each share of short runs, the number of ordinary runs that one series of them follows.
+    /// For each share of short runs, the number of ordinary runs that one batch of them follows.
     runs_to_pay: Vec<OnceLock<u64>>,
 }
 
@@ -277,7 +277,7 @@ impl<'s> Searcher<'s> {
                 discounted = DiscountedFailure::apply(&mut run, self.given, &mut varied, own_load, make_run)?;
             }
 
-            // The branches of an excused run would mostly be excused too.
+            // The branches of a discounted run would mostly be discounted too.
             if discounted.is_none() {
                 moments = feedback.moments;
             }

@@ -113,8 +113,9 @@ pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
     hash(format!("{first_seed} {number} {index}").as_bytes()) % 1_000_000_000
 }
 
-/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time, behind its steps or in front of them.
-/// A cluster may need time to start, but gets no more time to recover than the test gives. Returns whether the run is excused.
+/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time, behind its steps or
+/// in front of them. A cluster may need time to start, but gets no more time to recover than the test gives.
+/// Returns whether the run is discounted.
 pub(super) fn discount_if_too_short(
     run: &mut Run,
     short: &mut ClusterOptions,

@@ -29,7 +29,7 @@ struct Priorities {
     depth: u64,
     /// The probability that the node with the highest priority restarts at that point.
     restarts: f64,
-    /// The longest stage. Protocols differ in their time-outs.
+    /// The longest stage. Protocols differ in their timeouts.
     max_stage_length: Duration,
     /// The nodes, with the highest priority first.
     ranking: Vec<usize>,

@@ -10,10 +10,11 @@
 //! - A chain *multiplies*: most of its messages are passed on, and on average more than once.
 //! - Chains *pile up*: operations or timers keep beginning new ones, while the old ones go on.
 //!
-//! No finite run proves that a chain would never end. So growth only gives a warning, until it gets costly: when too many messages
-//! are in flight, or when the run would exceed its limit of messages anyway. An operation may begin a long job, but timers have no reason
-//! to begin ever more of them, so their chains end a run much sooner. Payloads matter only as an excuse: a
-//! chain whose messages count a field down is going to end.
+//! No finite run proves that a chain would never end. So growth only gives a warning, until it gets costly:
+//! when too many messages are in flight, or when the run would exceed its limit of messages anyway. An
+//! operation may begin a long job, but timers have no reason to begin ever more of them, so their chains end
+//! a run much sooner. Payloads matter only to rule out a loop: a chain whose messages count a field down is
+//! going to end.
 //!
 //! Processes in real time don't tell why they send a message. For them, `message_volume.rs` counts the messages per operation.
 
@@ -72,7 +73,7 @@ pub(crate) struct LoopDetector {
     next_count: u64,
 }
 
-/// The circling chains that have a message in flight, oldest first. Chains with the same origin count as one.
+/// The looping chains that have a message in flight, oldest first. Chains with the same origin count as one.
 struct Survivors<'w> {
     /// The deepest message of each, and its line.
     heads: Vec<(&'w Hop, &'w str)>,
@@ -118,7 +119,8 @@ impl LoopDetector {
         self.chains.deliver(message);
     }
 
-    /// Returns the route of a message in flight that circles, to explain why a run has reached a limit.
+    /// Returns the route of a message in flight that is part of a loop, to explain why a run has reached a
+    /// limit.
     pub(crate) fn route_in_flight(&self, network: &Network) -> Option<Route> {
         let in_flight = network.messages_in_flight();
         let mut hops = in_flight.filter_map(|message| Some((self.chains.get(message.id)?, &*message.line)));
@@ -281,7 +283,7 @@ impl<'w> Survivors<'w> {
     }
 }
 
-/// Whether a chain circles, and not just because clients keep it busy, as they do a leader and its follower.
+/// Whether a chain loops, and not just because clients keep it busy, as they do a leader and its follower.
 fn loops_by_itself(chains: &Chains, hop: &Hop) -> bool {
     let requests = chains.requests - hop.origin.requests;
     chains.cycle_near(hop).is_some_and(|cycle| cycle.len() > 2 || hop.depth / HOPS_PER_REQUEST >= requests)

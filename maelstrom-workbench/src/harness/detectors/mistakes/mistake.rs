@@ -17,11 +17,11 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct Mistake {
     node: usize,
-    /// What it did, as the rest of a sentence: `replied without an id`.
+    /// What the node did, as the rest of a sentence: `replied without an id`.
     description: String,
     /// What to do instead. Of the mistakes with the same fix, the first is reported.
     fix: &'static str,
-    /// The beginning of a line that shows it.
+    /// The beginning of a line that shows the mistake.
     line: Option<String>,
     /// The function of an operation that certainly got no reply because of it.
     unanswered: Option<String>,
@@ -53,12 +53,12 @@ impl Mistake {
         Self { time, ..self }
     }
 
-    /// Marks it as the certain cause of an operation's time-out.
+    /// Marks the mistake as the certain cause of an operation's timeout.
     pub(crate) fn causing_timeout(self, f: Option<String>) -> Self {
         Self { unanswered: f, ..self }
     }
 
-    /// Returns the deed and the fix, as the rest of a sentence about the node.
+    /// Returns the description and the fix, as the rest of a sentence about the node.
     pub(crate) fn advice(&self) -> String {
         format!("{}: {}", self.description, self.fix)
     }

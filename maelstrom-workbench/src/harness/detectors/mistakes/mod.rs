@@ -11,7 +11,7 @@
 //! | `peers.rs` | messages between nodes without a type, and replies that can't complete their calls |
 //! | `replies.rs`, `strays.rs` | replies to clients that reach no request |
 //! | `silence.rs` | requests that are never answered |
-//! | `symptoms.rs` | what only a whole run shows: nothing but crashes, mostly time-outs |
+//! | `symptoms.rs` | what only a whole run shows: nothing but crashes, mostly timeouts |
 //!
 //! `mistake.rs` has the description of a mistake, and its weight in the verdict.
 //!

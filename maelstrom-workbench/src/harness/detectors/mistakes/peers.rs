@@ -30,7 +30,8 @@ struct Call {
 }
 
 impl PeerCalls {
-    /// Examines a message from one node to another. A message `X_ok` is taken for the reply to a call `X`.
+    /// Examines a message from one node to another. A message `X_ok` is assumed to be the reply to a call
+    /// `X`.
     pub(super) fn check(
         &mut self,
         node: usize,

@@ -138,7 +138,7 @@ impl Replies {
     }
 }
 
-/// Returns the deed and the fix for a stray that was meant as the reply to a request.
+/// Returns the description and the fix for a stray that was meant as the reply to a request.
 fn describe(stray: &Stray, client: Address, msg_id: u64, network: &Network) -> (String, &'static str) {
     let name = network.name(client);
     let receiver = network.name(stray.client);

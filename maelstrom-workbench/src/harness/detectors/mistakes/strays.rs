@@ -1,6 +1,6 @@
 //! Tracks *strays*: messages to clients that match no pending request.
 //!
-//! Maelstrom discards them in silence, so that a reply with a wrong address or id looks like a time-out.
+//! Maelstrom discards them in silence, so that a reply with a wrong address or id looks like a timeout.
 //!
 //! A stray reply is blamed only if a request then times out, because a late or duplicate reply can be harmless.
 

@@ -46,7 +46,7 @@ pub(crate) fn only_crashes(run: &Run) -> Option<Diagnostic> {
 
 /// Returns the first node that has let most of its operations time out.
 pub(super) fn mostly_timeouts(run: &Run) -> Option<Unresponsive> {
-    // For each node, by how many its time-outs outnumber its replies, and the function of the last time-out.
+    // For each node, by how many its timeouts outnumber its replies, and the function of the last timeout.
     let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); run.schedule.nodes.len()];
     for completion in run.history.outline().operations().iter().filter(|it| it.kind != Kind::Invoke) {
         let Process::Client(process) = completion.process else { continue };

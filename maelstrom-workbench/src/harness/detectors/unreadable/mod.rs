@@ -286,7 +286,8 @@ impl Watch {
         Some(self.finding(severity, Subject::Stored { place, before }, flaw))
     }
 
-    /// `of_service` is the severity if the reply is none of a node.
+    /// Returns the finding for a reply that can't be read. `of_service` is its severity if the reply is not
+    /// from a node.
     fn bad_reply(&self, text: &str, of_service: Severity) -> Option<Finding> {
         let (sender, BadMessage { kind, flaw }) = symptom::bad_reply(text)?;
         let (severity, sender) = match self.latest(|it| it.sender.name == sender && it.kind == kind) {

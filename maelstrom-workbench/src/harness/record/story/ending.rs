@@ -1,6 +1,7 @@
 //! The messages with which a story ends: one turn of a loop, or the last messages of the nodes involved in a long run.
 //!
-//! The operations and faults of a short run are its cause. Those of a long run mostly set the scene for a race, which only messages show.
+//! The operations and faults of a short run are its cause. Those of a long run mostly create the conditions
+//! for a race, which only messages show.
 
 use std::{collections::BTreeSet, time::Duration};
 

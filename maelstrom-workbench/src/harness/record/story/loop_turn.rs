@@ -148,7 +148,8 @@ fn lines<'h>(hops: &[&'h Hop<'h>]) -> Vec<Line<'h>> {
     lines
 }
 
-/// Whether a series of messages has kept its rhythm until the `end`. A retry may wait twice as long as the one before.
+/// Whether a sequence of messages has kept recurring at its usual interval until the `end`. A retry may wait
+/// twice as long as the one before.
 fn goes_on(hops: &[&Hop<'_>], end: u64) -> bool {
     let pauses = hops.windows(2).map(|pair| pair[1].time.saturating_sub(pair[0].time));
     let silence = end.saturating_sub(hops[hops.len() - 1].time);

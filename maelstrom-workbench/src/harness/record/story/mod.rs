@@ -48,7 +48,7 @@ const MAX_LINES: usize = 26;
 /// The lines that are left for the steps in any case.
 const MIN_LINES_OF_STEPS: usize = 14;
 
-/// How much of a run its story tells.
+/// How much of a run its story lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Telling {
     /// Every step, for a run that was shrunk, in which each step may matter.
@@ -105,7 +105,8 @@ impl Run {
         [self.lines_of_steps(extent, taken), conclusions].concat()
     }
 
-    /// Returns the steps of the [story](Self::story) in the order of time, with those for which a screen has no room.
+    /// Returns the steps of the [story](Self::story) in the order of time, including those that do not fit on
+    /// a screen.
     pub(crate) fn story_entries(&self, extent: Telling) -> Vec<Entry> {
         if !self.trace_steps.is_empty() {
             return self.trace_entries();

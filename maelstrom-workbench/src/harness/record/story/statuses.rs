@@ -25,7 +25,7 @@ struct Change<'r> {
     status: &'r str,
 }
 
-/// Tells the changes in order, and remembers what the reader knows.
+/// Describes the changes of status in order, and remembers which statuses the reader has seen.
 pub(super) struct StatusDescriber<'s> {
     untold: &'s [Change<'s>],
     known: BTreeMap<&'s str, &'s str>,
@@ -69,8 +69,8 @@ impl<'r> Statuses<'r> {
 impl StatusDescriber<'_> {
     /// Describes the changes before a time that were not told yet.
     ///
-    /// Each node has its last status. The first word of a status is the node's role, so the last status of an earlier role is there too,
-    /// unless the narrator `is_catching_up` with steps that were left out.
+    /// Each node has its last status. The first word of a status is the node's role, so the last status of an
+    /// earlier role is there too, unless the describer `is_catching_up` with steps that were left out.
     pub(super) fn tell(&mut self, before: u64, is_catching_up: bool) -> Vec<Entry> {
         let (due, later) = self.untold.split_at(self.untold.partition_point(|change| change.time < before));
         self.untold = later;

@@ -27,7 +27,7 @@ pub(super) struct ToldStep {
     pub(super) target: StoryTarget,
 }
 
-/// The kinds of operations are in the order of how much they tell.
+/// The kinds of operations are ordered by how informative they are.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum StepKind {
     /// An operation that has surely had no effect.
@@ -42,7 +42,7 @@ pub(super) enum StepKind {
 /// The steps that are told, in the order of time, and the numbers of the others.
 pub(super) struct Steps {
     pub(super) told: Vec<ToldStep>,
-    /// The messages that lasting faults have hit. They are listed only if there is room for every detail.
+    /// The messages that lasting faults have hit. They are listed only if every detail fits.
     pub(super) hit_messages: Vec<Entry>,
     pub(super) further_operations: usize,
     pub(super) further_faults: usize,

@@ -80,7 +80,7 @@ impl Clients {
             || self.are_choosing && self.count_operations(history, messages) < self.setup.bounds.operations
     }
 
-    /// Whether the bounds allow a further operation, but not while so many wait.
+    /// Whether the bounds allow a further operation, but not until fewer operations are waiting.
     pub(super) fn is_held_up_by_concurrency(&self, history: HistoryId, messages: &Messages) -> bool {
         let bounds = self.setup.bounds;
         let clients = self.histories.unscripted_clients();

@@ -305,7 +305,7 @@ impl Properties {
         }
     }
 
-    /// Calls `check` with the scene of a state, in which a fault may have just hit a node.
+    /// Calls `check` with the snapshot of a state, in which a fault may have just hit a node.
     fn evaluate<T>(
         &mut self,
         state: &State,

@@ -72,11 +72,12 @@ impl<'i> Session<'i> {
 
     /// Queues a line for the node's stdin.
     pub(super) fn send(&mut self, line: &str) {
-        // The queue has room for more than is ever sent.
+        // The queue's capacity exceeds what is ever sent.
         self.process.input.push(line);
     }
 
-    /// Waits for the first matching message from index `from` on. Returns `None` after the time-out, or when no more can come.
+    /// Waits for the first matching message from index `from` on. Returns `None` after the timeout, or when
+    /// no more can come.
     pub(super) fn find(
         &mut self,
         from: usize,

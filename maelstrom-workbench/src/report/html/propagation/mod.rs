@@ -336,7 +336,8 @@ fn reached_nodes(value: &PropagatedValue, members: &[usize]) -> impl Iterator<It
     value.reached.iter().filter(|(participant, ..)| members.contains(participant)).map(|(_, time, _)| *time)
 }
 
-/// Returns the time until `count` nodes had a value, by quantile. A value that never reached so many counts as infinitely slow.
+/// Returns the time until `count` nodes had a value, by quantile. A value that never reached that many nodes
+/// counts as infinitely slow.
 fn until(values: &[PropagatedValue], members: &[usize], count: usize) -> Vec<(f64, i64)> {
     const NEVER: i64 = i64::MAX;
 

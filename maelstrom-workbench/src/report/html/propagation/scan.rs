@@ -5,8 +5,8 @@ use std::collections::HashMap;
 /// The number of paths. A node that makes up names has more, which are ignored.
 pub(super) const MAX_PATHS: usize = 4_096;
 
-/// The paths in message bodies, by number: a type, and the names below it. The elements of a list share one path, and so do
-/// the members of an object whose keys are numbers or nodes.
+/// The paths in message bodies, by number: a type, and the names below it. The elements of a list share one
+/// path, and so do the fields of an object whose keys are numbers or nodes.
 #[derive(Debug)]
 pub(super) struct Paths {
     children: Vec<HashMap<Box<str>, u32>>,

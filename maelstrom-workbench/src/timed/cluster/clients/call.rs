@@ -17,7 +17,7 @@ use crate::{
 pub struct Call {
     pub(super) node: usize,
     kind: String,
-    /// The members of its body, with the type and without braces.
+    /// The fields of its body, with the type and without braces.
     pub(super) members: String,
     /// Whether it is sent without a `msg_id`, and no reply is awaited.
     pub is_one_way: bool,

@@ -90,7 +90,7 @@ impl CallWithOptions {
     ) -> Option<Duration> {
         let now = recording.now;
 
-        // Attempts with a key may add nothing to the history, so only their times tell them apart.
+        // Attempts with a key may add nothing to the history, so only their times distinguish them.
         let sub_stream = if self.has_key() { nanos(now) } else { 0 };
         let mut random = Streams::new(config.seed).stream("retries");
         random.seek(sub_stream, recording.run.history.len() as u64);

@@ -40,7 +40,7 @@ pub(crate) type Waiter = SyncSender<CallOutcome>;
 pub(crate) struct Callers {
     /// The clients of each node that have no request.
     idle: BTreeMap<usize, Vec<Caller>>,
-    /// By `msg_id`, which is also the order of their time-outs.
+    /// By `msg_id`, which is also the order of their timeouts.
     pending: BTreeMap<u64, Pending>,
     /// Only those in the history.
     keyed: KeyedOperations,
@@ -216,7 +216,7 @@ impl Callers {
         (1..self.first_msg_id).contains(&msg_id) || abandoned.is_some_and(|ids| ids.contains(&msg_id))
     }
 
-    /// Counts a request. Returns whether the history has room for it.
+    /// Counts a request. Returns whether the history has capacity left for it.
     fn count(&mut self, recording: &mut Recording, call: &Call) -> bool {
         let has_room = self.recorded < MAX_OPERATIONS && self.recorded_bytes < MAX_BYTES;
 

@@ -104,13 +104,13 @@ impl<'w> Clients<'w> {
         self.callers.as_mut().expect("the cluster is live")
     }
 
-    /// Returns the time of the next time-out or retry.
+    /// Returns the time of the next timeout or retry.
     #[inline]
     pub(crate) fn deadline(&self) -> Option<Duration> {
         earlier(self.requests.deadline(), self.retries.first().map(|(due, _)| *due))
     }
 
-    /// Prepares a request, and starts its time-out.
+    /// Prepares a request, and starts its timeout.
     pub(crate) fn request(
         &mut self,
         now: Duration,

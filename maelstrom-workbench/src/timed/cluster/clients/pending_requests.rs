@@ -31,7 +31,7 @@ pub(crate) struct Pending {
 #[derive(Debug, Default)]
 pub(crate) struct PendingRequests {
     by_client: BTreeMap<Address, Pending>,
-    /// The time-outs, also those of requests that have been answered or postponed.
+    /// The timeouts, also those of requests that have been answered or postponed.
     timeouts: BinaryHeap<Reverse<(Duration, Address)>>,
 }
 

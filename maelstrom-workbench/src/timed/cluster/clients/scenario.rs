@@ -83,7 +83,7 @@ impl ScenarioClients {
         }
     }
 
-    /// Gives each of so many scenarios a client. Returns their names.
+    /// Gives each of the given number of scenarios a client. Returns their names.
     pub(crate) fn connect(
         &mut self,
         count: usize,
@@ -176,7 +176,7 @@ impl ScenarioClients {
         true
     }
 
-    /// Records a time-out for each call whose scenario no longer `waits` for the reply to its `msg_id`.
+    /// Records a timeout for each call whose scenario no longer `waits` for the reply to its `msg_id`.
     pub(crate) fn time_out_calls(&mut self, waits: impl Fn(usize, u64) -> bool, recording: &mut Recording) {
         let abandoned: Vec<_> =
             self.pending.keys().copied().filter(|(client, msg_id)| !waits(*client, *msg_id)).collect();

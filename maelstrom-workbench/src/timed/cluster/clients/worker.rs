@@ -133,7 +133,8 @@ impl<'w> Worker<'w> {
         }
     }
 
-    /// Continues the current operation, if there is one, with the body of a reply or with `None` after a time-out.
+    /// Continues the current operation, if there is one, with the body of a reply or with `None` after a
+    /// timeout.
     pub(crate) fn resume(
         &mut self,
         reply: Option<Value>,

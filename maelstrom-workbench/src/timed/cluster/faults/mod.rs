@@ -26,7 +26,8 @@ use crate::{
 /// The faults that have been injected.
 #[derive(Default)]
 pub(crate) struct Faults {
-    /// The kinds of the faults, in the order of their first steps. Jumps of time are left out, since they excuse nothing.
+    /// The kinds of the faults, in the order of their first steps. Jumps of time are left out, since they
+    /// justify no error or missing reply.
     kinds: Vec<FaultKind>,
     /// The sum of the jumps.
     pub(super) jumped: Duration,

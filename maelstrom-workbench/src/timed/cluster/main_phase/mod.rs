@@ -36,7 +36,8 @@ use crate::{
     },
 };
 
-/// The faults that follow the scenarios begin this long after the earlier ones have ended, so that no end is taken for theirs.
+/// The faults that follow the scenarios begin this long after the earlier ones have ended, so that the end of
+/// an earlier fault is not mistaken for theirs.
 const HANDOVER: Duration = Duration::from_micros(1);
 
 /// The main phase. Times count from its beginning.

@@ -144,7 +144,7 @@ impl Nodes {
         mem::take(&mut self.paused)
     }
 
-    /// Makes the clock of each of these nodes fast by so many milliseconds.
+    /// Makes the clock of each of these nodes fast by the given number of milliseconds.
     pub(crate) fn skew_clocks(&mut self, clocks: &[(usize, i64)], actions: &mut Vec<BackendAction>) {
         for &(node, ahead_ms) in clocks {
             actions.push(BackendAction::Clock { node, ahead_ms });

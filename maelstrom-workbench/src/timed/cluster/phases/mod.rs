@@ -26,8 +26,8 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// How long a run without a recovery waits at most for the messages in flight: this time, and so many mean latencies. Final jumps
-/// are equally far apart.
+/// How long a run without a recovery waits at most for the messages in flight: this time plus `SETTLING_HOPS`
+/// mean latencies. Final jumps are equally far apart.
 const SETTLING_TIME: Duration = Duration::from_millis(100);
 const SETTLING_HOPS: u32 = 10;
 
@@ -157,7 +157,8 @@ impl Phases {
         self.traffic_watch.as_ref().map_or(since + config.time_to_recover(), TrafficWatch::end)
     }
 
-    /// Returns the next time-out of an `init` that faults may have delayed. The last one counts from the end of all faults.
+    /// Returns the next timeout of an `init` that faults may have delayed. The last one counts from the end
+    /// of all faults.
     pub(crate) fn extended_init_timeout(&self, now: Duration, config: &ClusterOptions) -> Option<Duration> {
         // A short time to recover does not shorten the time to start.
         let to_start = Stage::Init.timeout();

@@ -47,7 +47,7 @@ const RELEASE: Duration = Duration::from_micros(1);
 
 struct Handover {
     style: Style,
-    /// The longest turn. Protocols differ in their time-outs.
+    /// The longest turn. Protocols differ in their timeouts.
     max_turn_length: Duration,
     sent: News,
     arrived: News,

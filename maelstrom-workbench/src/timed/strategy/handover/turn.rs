@@ -25,7 +25,7 @@ pub(super) struct Turn {
     /// The number of pieces of news that have arrived, and of results that clients have got.
     pub(super) news: u32,
     pub(super) results: u32,
-    /// The news that passes before the interruption, and before the glitch.
+    /// The news that passes before the interruption, and before the link disruption.
     interruption: Option<u32>,
     disruption: Option<u32>,
     reads: u32,
@@ -78,7 +78,7 @@ impl Turn {
         self.interruption.is_some()
     }
 
-    /// Returns whether the news that is being sent has the glitch.
+    /// Returns whether the news that is being sent has the link disruption.
     pub(super) fn take_disruption(&mut self) -> bool {
         self.disruption.take_if(|step| *step <= self.news).is_some()
     }

@@ -150,7 +150,9 @@ fn limit_of_environment() -> Option<Duration> {
 
     // The failure that is being diagnosed matters more than this mistake.
     let text = text.display();
-    write_to_terminal(&format!("warning: {VARIABLE} is ignored, as `{text}` is no whole number of seconds"));
+    write_to_terminal(&format!(
+        "warning: {VARIABLE} is ignored, as `{text}` is not a whole number of seconds"
+    ));
     None
 }
 

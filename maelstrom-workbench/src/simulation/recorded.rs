@@ -119,7 +119,7 @@ impl TestDefinition {
         }
         if let Some(lack) = lack {
             let remedy = if records {
-                "if it can't read any argument, add `.values(…)`; if chance decides its outcome, test it otherwise, and add `.allow_untested(…)`".to_owned()
+                "if it can't read any argument, add `.values(…)`; if its outcome is random, test it in another way, and add `.allow_untested(…)`".to_owned()
             } else {
                 format!("run the test with `{VARIABLE}=1` to add some")
             };
@@ -153,7 +153,7 @@ impl TestDefinition {
             Ok(()) => warnings.extend(file.add_sequences(subject, &search, &handlers)),
             Err(Interruption::Message(receiver)) => {
                 return Err(Refusal::Text(format!(
-                    "the node sends a message to {receiver}, and a record is of a single node"
+                    "the node sends a message to {receiver}, but a golden file covers only a single node"
                 )));
             }
             Err(Interruption::Failure(failing)) => {

@@ -123,7 +123,7 @@ impl GoldenFile {
             // would fail at random.
             if Renderings::of(subject, &sequence.steps, 0..SEEDS_OF_CHANGE).into_only().is_none() {
                 return Err(format!(
-                    "chance decides the series at {}: sort the node's lists, or remove that series",
+                    "the result of the series at {} depends on the seed: sort the node's lists, or remove that series",
                     sequence.place()
                 ));
             }

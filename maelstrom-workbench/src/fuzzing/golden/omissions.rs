@@ -95,8 +95,8 @@ impl Omissions {
         }
         if !of_chance.is_empty() {
             warnings.push(format!(
-                "leaves out the series in which chance decides what {} does, so the test misses changes there: \
-                don't choose by the order of a `HashMap` or of random ids. If the chance is intended, test those cases otherwise",
+                "leaves out the series in which the behaviour of {} depends on the seed, so the test misses changes there: \
+                don't choose by the order of a `HashMap` or of random ids. If the randomness is intended, test those cases in another way",
                 format::list(&of_chance, "or")
             ));
         }

@@ -257,7 +257,7 @@ fn block(step: &Step, effects: &Effects, items: Vec<Item>, names: &mut Names<'_>
 
     block.details.extend(effects.stop.as_ref().map(|stop| match stop {
         Stop::Failure { text, .. } => text.replace('\n', " "),
-        Stop::Message(receiver) => format!("a message to {receiver}, which a record can't have"),
+        Stop::Message(receiver) => format!("a message to {receiver}, which a golden file can't contain"),
         Stop::Assumption(name) => format!("the assumption \"{name}\" does not hold"),
     }));
     block

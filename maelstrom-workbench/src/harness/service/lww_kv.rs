@@ -17,8 +17,7 @@ const REPLICAS: usize = 5;
 /// The number of replicas in Maelstrom's code.
 const MAELSTROM_REPLICAS: usize = 2;
 
-const WOULD_NOT_CONVERGE: &str =
-    "never copy a write to the other one of lww-kv's two replicas, and use a random one for each request";
+const WOULD_NOT_CONVERGE: &str = "send each lww-kv request to one of two replicas at random, and never synchronise them, so that a read can miss even an old write";
 
 const WOULD_NOT_CREATE: &str = "ignore create_if_not_exists of a cas to lww-kv and answer error 20";
 

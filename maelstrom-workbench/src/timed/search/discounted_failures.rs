@@ -155,10 +155,10 @@ fn find_cause(
 fn make_unknown(run: &mut Run, change: LoadChange) -> String {
     let advice = match change {
         LoadChange::TooMuch => {
-            "that took more operations or a higher rate than the test's own. If that is no excuse, raise the test's rate"
+            "that took more operations or a higher rate than the test's own. If the nodes have to handle that load, raise the test's rate"
         }
         LoadChange::TooLittle => {
-            "that also happens in an idle cluster, and the search has varied the load. If that is no excuse, lower the test's rate"
+            "that also happens in an idle cluster, and the search has varied the load. If the nodes have to pass with less load, lower the test's rate"
         }
     };
 

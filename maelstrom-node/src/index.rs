@@ -30,8 +30,8 @@
 //!
 //! - It must depend only on its two arguments. In-process tests call it again for a few entries after each handler, and fail if it returns other terms.
 //! - If it panics for a new value, that value can't be stored. An `atomic` node undoes the handler, and any other node stops.
-//! - If it panics for a stored value, the start fails, and names the field and the key. The function sees no value that a
-//!   conversion replaces.
+//! - If it panics for a stored value, the start fails, and names the field and the key. The function sees no
+//!   value that a migration replaces.
 //! - If terms are equal but spelt differently, like the decimals `1.0` and `1.00`, the index returns the term of the entry with the least
 //!   key.
 //! - Its result can't borrow from the entry. If rustc says that "one type is more general than the other", collect owned terms.

@@ -120,7 +120,7 @@ impl Link {
         own.id == cluster.id
     }
 
-    /// Returns the number of this member's present start.
+    /// Returns the number of this member's current start.
     pub(crate) fn start(&self) -> u64 {
         self.last_ticket.get().0
     }

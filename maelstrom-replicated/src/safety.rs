@@ -69,10 +69,11 @@
 //! - **Mistakes:** `BootstrapIgnoresSilentFounders`, `FounderVotesWithoutFirstEntry`.
 //!
 //! # 6. A lost disk is a dead member
-//! A member picks a random Raft id when its disk is empty, and each message names the id of its receiver. So a node that has lost its disk
-//! joins as a new member, and replaces its former id by joint consensus (section 4.3). A change of the members begins only after a majority
-//! of the new configuration has answered a probe that the leader has sent for this change. Without such a majority, the joint configuration
-//! could never commit anything.
+//! A member picks a random Raft id when its disk is empty, and each message names the id of its receiver. So
+//! a node that has lost its disk joins as a new member, and replaces its previous id by joint consensus
+//! (section 4.3). A change of the members begins only after a majority of the new configuration has answered
+//! a probe that the leader has sent for this change. Without such a majority, the joint configuration could
+//! never commit anything.
 //!
 //! - **Code:** `Member::sender_of`, `member/roster.rs` and `Member::has_vote`.
 //! - **Mistakes:** `EmptyDiskKeepsItsVote`, `ChangeCountsEarlierAnswer`, `VoteIsReportedBeforeCommit`.

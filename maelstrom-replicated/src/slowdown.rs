@@ -1,9 +1,9 @@
 //! Adaptive timeouts. The *slowdown* is the factor by which a member multiplies all its timeouts, and it
 //! follows the delays that members measure.
 //!
-//! A leader announces its slowdown, so that followers wait long enough for it. Any other member reports only what it has measured
-//! itself, which lets a new leader learn of the slow handler that deposed the former one. If followers passed on what they are
-//! told, the slowdown would never fall.
+//! A leader announces its slowdown, so that followers wait long enough for it. Any other member reports only
+//! what it has measured itself, which lets a new leader learn of the slow handler that deposed the previous
+//! leader. If followers passed on what they are told, the slowdown would never fall.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -4,11 +4,12 @@
 //! Raft elects any member with a long enough log. That leader hands over to a voter that is better in the first of these points in
 //! which the two differ:
 //!
-//! 1. It can serve: it is not stopping, it reaches enough members, and its program starts on the present data.
-//! 2. Its program is older. A newer one would convert the data, which ends the rollback.
+//! 1. It can serve: it is not stopping, it reaches enough members, and its program starts on the current
+//!    data.
+//! 2. Its program is older. A newer one would migrate the data, after which a rollback is no longer possible.
 //! 3. It would commit much faster.
 //!
-//! Each handover leads to a better member, so the leadership never goes in a circle.
+//! Each handover leads to a better member, so handovers never form a cycle.
 //!
 //! Speed is measured, because a slow handler is slow at any leader. Each candidate times a disk sync and a round trip to a majority, and
 //! the leader does the same while it runs no handlers.

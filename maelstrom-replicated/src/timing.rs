@@ -1,8 +1,8 @@
 //! All intervals and timeouts of a member, as they are in a fast cluster. They affect only progress, except for [`STARTUP_WAIT`] and
 //! [`MAX_LEADER_TIMEOUT`], on which rules 8 and 4 of [`safety`](crate::safety) rely.
 //!
-//! Most are multiples of the heartbeat, and a slow cluster multiplies many by its [slowdown](crate::slowdown). The others follow from the
-//! patience of callers, or from the speed of links.
+//! Most are multiples of the heartbeat, and a slow cluster multiplies many by its
+//! [slowdown](crate::slowdown). The others follow from the timeouts of callers, or from the speed of links.
 
 use std::{ops::Range, time::Duration};
 
@@ -32,7 +32,7 @@ pub(crate) const MAX_MIGRATION_TIME: Duration = delays::IN_HOST;
 
 // Repeated work
 
-/// A sleep of this length ends after the present step and its sync.
+/// A sleep of this length ends after the current step and its sync.
 pub(crate) const NEXT_STEP: Duration = Duration::from_millis(1);
 /// The wait for something that is about to happen, where each wait adds to a request, a stop or a failover.
 pub(crate) const SHORT_DELAY: Duration = HEARTBEAT_INTERVAL.checked_div(5).expect("it is not zero");
@@ -42,7 +42,8 @@ pub(crate) const MARKS_INTERVAL: Duration = HEARTBEAT_INTERVAL.checked_div(2).ex
 pub(crate) const POLL_INTERVAL: Duration = HEARTBEAT_INTERVAL;
 /// How often the replica is stored, and the log is shortened.
 pub(crate) const UPKEEP_INTERVAL: Duration = heartbeats(2);
-/// How often a member reviews a pending decision: a recovery, a conversion, a handover or a change of the members.
+/// How often a member reviews a pending decision: a recovery, a migration, a handover or a change of the
+/// members.
 pub(crate) const REVIEW_INTERVAL: Duration = heartbeats(4);
 /// How often a node is probed or greeted while its answer is missing.
 pub(crate) const PROBE_INTERVAL: Duration = heartbeats(5);
@@ -50,7 +51,7 @@ pub(crate) const PROBE_INTERVAL: Duration = heartbeats(5);
 pub(crate) const ROUTINE_INTERVAL: Duration = heartbeats(20);
 /// The least time between two checks that load the data or pause the service.
 pub(crate) const COSTLY_CHECK_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(5);
-/// How often the same trouble is logged.
+/// The minimum interval between two log lines about the same problem.
 pub(crate) const WARNING_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60);
 
 // Waiting for other members
@@ -66,14 +67,15 @@ pub(crate) const CATCH_UP_TIME: Duration = heartbeats(100);
 /// How long a member on a real machine waits for a silent one. It ends well before a typed client gives up.
 pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(15);
 
-// The patience of callers
+// Timeouts that follow from those of callers
 
 /// How long a request waits once [`LEADER_TIMEOUT`] has passed without a leader. It ends before a caller's default timeout, which is
 /// indefinite.
 pub(crate) const SHORT_LEADER_TIMEOUT: Duration = heartbeats(10);
 /// The longest wait for a leader in a slow cluster. A request that is held for much longer could outlast its idempotency key.
 pub(crate) const MAX_LEADER_TIMEOUT: Duration = delays::IN_MEMBER;
-/// How long a caller waits. After that, an operator's change may still happen, and a request without a reply makes room for a new one.
+/// How long a caller waits. After that, an operator's change may still happen, and a request without a reply
+/// may be evicted by a new one.
 pub(crate) const CALLER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an operator's request waits for a new member, so that the cause of a delay reaches the operator in time.
 pub(crate) const JOIN_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_sub(LEADER_TIMEOUT);

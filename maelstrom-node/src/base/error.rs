@@ -53,7 +53,8 @@ struct Inner {
     text: String,
     fields: Map<String, Value>,
     source: Option<Arc<dyn StdError + Send + Sync>>,
-    /// Where a conversion leaves why it could not read the fields. `From` has no other way to tell its caller.
+    /// A slot in which a `From` conversion records why it could not deserialize the error's fields. `From`
+    /// has no other way to report that to its caller.
     decode_error: Option<Arc<OnceLock<String>>>,
     origin: Option<Origin>,
 }
@@ -321,13 +322,13 @@ impl Error {
         Self::crash(&self).with_origin(self.0.origin)
     }
 
-    /// Sets where [`report_decode_error`](Self::report_decode_error) leaves its text.
+    /// Sets the slot in which [`report_decode_error`](Self::report_decode_error) stores its text.
     pub(crate) fn with_decode_error_slot(mut self, decode_error: Arc<OnceLock<String>>) -> Self {
         self.0.decode_error = Some(decode_error);
         self
     }
 
-    /// Tells the call that has received this error why its fields can't be read.
+    /// Records why the error's fields can't be deserialized, for the call that has received this error.
     pub(crate) fn report_decode_error(&self, text: String) {
         if let Some(decode_error) = &self.0.decode_error {
             decode_error.get_or_init(|| text);

@@ -25,7 +25,8 @@ impl Backlog {
         self.bytes.set(self.bytes.get() + bytes);
     }
 
-    /// Adds a message that waits for a condition. These get half of the room, so they can't keep out the write that they wait for.
+    /// Adds a message that waits for a condition. Such messages get only half of the capacity, so that they
+    /// can't keep out the write that they wait for.
     pub(crate) fn add_waiter(&self, bytes: usize) -> Result<()> {
         let (max_messages, max_bytes) = (MAX_WAITING_MESSAGES / 2, MAX_LINE_BYTES / 2);
 
@@ -45,7 +46,8 @@ impl Backlog {
         self.bytes.set(self.bytes.get() - bytes);
     }
 
-    /// Returns the error for a message without room. It is definite, because no handler has seen the message.
+    /// Returns the error for a message that does not fit into the backlog. It is definite, because no handler
+    /// has seen the message.
     pub(crate) fn refusal(&self, place: &str) -> Error {
         let (messages, bytes) = (self.messages.get(), self.bytes.get());
 

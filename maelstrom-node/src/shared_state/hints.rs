@@ -82,7 +82,7 @@ impl Hint {
 }
 
 impl Hints {
-    /// Returns whether the hint is new, and there is room for it.
+    /// Records a hint. Returns whether it is new, and the limit on hints has not been reached.
     fn insert(&self, hint: &Hint) -> bool {
         let mut given = self.given.borrow_mut();
         given.len() < MAX_HINTS && given.insert(hint.clone())

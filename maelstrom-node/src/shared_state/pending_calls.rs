@@ -34,13 +34,14 @@ pub(crate) struct PendingCalls {
     pub(crate) follows_up: Cell<bool>,
     /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
     pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
-    /// The first end of the timeouts around the future that is being polled.
+    /// The earliest deadline of the timeouts around the future that is being polled.
     present_deadline: Cell<Option<Duration>>,
 }
 
 struct PendingCall {
     to: NodeId,
-    /// The first end of the timeouts within which the reply is awaited. It is noted only for a call to the node itself.
+    /// The earliest deadline of the timeouts within which the reply is awaited. It is recorded only for a
+    /// call to the node itself.
     deadline: Option<Duration>,
     slot: Rc<Cell<ReplySlot>>,
 }

@@ -107,7 +107,7 @@ impl Supervision {
         result
     }
 
-    /// Returns the former activity.
+    /// Makes `next` the current activity, and returns the previous one.
     #[inline(never)]
     fn switch_to(&self, next: Option<Activity>) -> Option<Activity> {
         let address = |activity: &Activity| Rc::as_ptr(&activity.0);

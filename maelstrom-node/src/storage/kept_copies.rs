@@ -2,8 +2,9 @@
 //!
 //! Each is a data directory of its own within the node's. It gets its name only when it is complete and synced.
 //!
-//! **No copy is ever changed or replaced,** because nothing shows whether the present data descends from it. So each has a new number.
-//! An attempt that finds its data in the latest copy makes none, or a node that keeps ending before its conversion would fill the disk.
+//! **No copy is ever changed or replaced,** because nothing shows whether the current data descends from it.
+//! So each has a new number. An attempt that finds its data in the latest copy makes none, or a node that
+//! keeps crashing before its migration would fill the disk.
 
 use std::{
     cell::OnceCell,

@@ -25,14 +25,14 @@ pub(crate) struct LoadedField {
     pub(crate) is_map: bool,
     /// The place of each key that this program spells differently, and its own place. That is empty if it can't write the key.
     pub(crate) spellings: Vec<(Arc<str>, Arc<str>)>,
-    /// The members of its records that this program does not read, by their paths.
+    /// The JSON fields in the records that this program does not read, by their paths.
     pub(crate) unread: BTreeMap<String, UnreadPath>,
 }
 
 pub(crate) struct UnreadPath {
-    /// The number of records with such a member.
+    /// The number of records that have this field.
     pub(crate) records: usize,
-    /// The place of one of them.
+    /// The place of one such record.
     pub(crate) place: Arc<str>,
     /// A field that this record lacks, and whose name differs only in case or punctuation.
     pub(crate) meant: Option<String>,

@@ -95,7 +95,8 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         let value = Json::readable(value).map_err(storing)?;
 
         self.with_index(|index| {
-            // Outside of a conversion, an equal key keeps its place, even if its type is now written differently.
+            // Outside of a migration, an equal key keeps its place, even if its type is now written
+            // differently.
             let place = match index.get(key).cloned() {
                 Some(place) if !self.storage.store.is_converting.get() => place,
                 old_place => {

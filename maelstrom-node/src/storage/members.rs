@@ -3,12 +3,12 @@
 
 use std::borrow::Cow;
 
-/// What the path of each member of a key begins with.
+/// The prefix of the path of each field within a key.
 pub const KEY_ROOT: &str = "key";
-/// What the path of each member of a value begins with.
+/// The prefix of the path of each field within a value.
 pub const VALUE_ROOT: &str = "value";
 
-/// A member of an object.
+/// A field of a JSON object.
 #[derive(Debug)]
 pub struct Member<'m> {
     /// The field's path, such as `value.rooms[].floor`. All elements of a list have the same path.
@@ -22,11 +22,11 @@ struct Level {
     is_object: bool,
     /// The length of its own path.
     path_bytes: usize,
-    /// Where the value of its current member begins.
+    /// The offset at which the value of the object's current field begins.
     value_start: Option<usize>,
 }
 
-/// Visits each member of valid JSON, after the members within it.
+/// Visits each field of a valid JSON text, after the fields nested within it.
 pub fn for_each_member(root: &str, json: &str, visit: &mut dyn FnMut(Member<'_>)) {
     if !json.contains('{') {
         return;

@@ -60,7 +60,7 @@ pub(super) const MAX_PREFIX_LEN: usize = 64;
 /// More than the length of a header, whose node has at most 4 KiB before it is escaped.
 const MAX_HEADER_LEN: usize = 64 << 10;
 
-/// Each time so many bytes have been read, there must be memory for their data.
+/// The interval, in bytes read, at which the reader checks that there is enough memory for the data.
 const MEMORY_CHECK_BYTES: u64 = 1 << 20;
 
 #[derive(Debug)]

@@ -147,7 +147,7 @@ impl DiskCheck {
         self.marks.borrow().get(&member).copied()
     }
 
-    /// Returns the marks of the present members.
+    /// Returns the marks of the current members.
     pub(crate) fn marks(&self) -> Marks {
         let mut marks = self.marks.borrow().clone();
 

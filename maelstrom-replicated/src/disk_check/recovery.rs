@@ -1,8 +1,8 @@
 //! The state of a recovery: what a member has learned from the other voters, its *witnesses*, since it began
 //! to check its disk. This file does no input or output.
 //!
-//! An answer never expires, because the witness may have the only other copy of a write. Only a witness that has never answered can
-//! be *excused*, after the startup wait.
+//! An answer never expires, because the witness may have the only other copy of a write. Only a witness that
+//! has never answered can be *skipped*, after the startup wait.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -39,7 +39,7 @@ pub(crate) struct Recovery {
     pub(crate) awaited: Vec<NodeId>,
     /// When it will do without them, if it can.
     pub(crate) deadline: Option<Duration>,
-    /// The silent witnesses that it does without.
+    /// The witnesses that have not answered, and that the recovery goes on without.
     pub(crate) skipped_witnesses: Vec<NodeId>,
 }
 
@@ -104,7 +104,8 @@ impl Recovery {
         *until = last.min(*until);
     }
 
-    /// Takes back all excuses, which relied on a disk that was probably sound.
+    /// Makes the recovery wait for the skipped witnesses again. Skipping them relied on the disk probably
+    /// being up to date.
     pub(crate) fn note_old_disk(&mut self) {
         self.is_disk_old = true;
         self.needed = None;

@@ -1,11 +1,13 @@
 //! Decides when a leader may migrate the service's data to its program's `version` during a rolling upgrade.
 //!
-//! Older programs can't serve converted data, so the conversion ends the rollback. The leader waits until a majority has its version,
-//! and each other voter has that version too, has said that it stops, or has been unable to lead for the startup wait. Any other
-//! older voter [gets the leadership](crate::succession) meanwhile.
+//! Older programs can't serve migrated data, so after the migration a rollback is no longer possible. The
+//! leader waits until a majority has its version, and each other voter has that version too, has said that it
+//! stops, or has been unable to lead for the startup wait. Any other older voter [gets the
+//! leadership](crate::succession) meanwhile.
 //!
-//! A voter is *unable to lead* from a question until an answer shows otherwise. Its own messages show nothing, since it may be deaf.
-//! Each upgraded member counts that time from its start, so that a new leader does not begin the wait again.
+//! A voter counts as *unable to lead* from the moment it is asked until an answer shows otherwise. Messages
+//! that it sends on its own prove nothing, since it may be unable to receive. Each upgraded member counts
+//! that time from its own start, so that a new leader does not begin the wait again.
 //!
 //! The leader then [migrates](super::migrating) the data.
 
@@ -34,7 +36,7 @@ enum VoterStatus {
 }
 
 impl Member {
-    /// Counts for how long each voter has been unable to lead, until the data is converted.
+    /// Counts for how long each voter has been unable to lead, until the data is migrated.
     pub(super) async fn watch_voters(self: &Rc<Self>) {
         while self.would_convert() {
             for peer in self.other_voters() {
@@ -73,11 +75,11 @@ impl Member {
         }
     }
 
-    /// Returns once this leader's instance would convert nothing, or may do so.
+    /// Returns once this leader's instance needs no migration, or is allowed to run it.
     pub(super) async fn await_conversion(self: &Rc<Self>) {
         let mut confirmed_since = None;
 
-        // The versions of the data never fall, so a replica that lags can't hide a conversion.
+        // The versions of the data never fall, so a replica that lags can't hide a migration.
         while self.would_convert() {
             let asked = self.node.now();
             if self.ask_voters().await.is_err() {
@@ -95,7 +97,7 @@ impl Member {
         }
     }
 
-    /// Whether the data has been converted for a newer program than this member's.
+    /// Whether the data has been migrated for a newer program than this member's.
     pub(super) fn is_outdated(&self) -> bool {
         self.service.versions.iter().any(|(part, version)| *version < self.replica.data_version(part))
     }

@@ -39,7 +39,8 @@ pub(super) struct PendingRequests {
     /// All of these were sent to `instance`.
     sent: BTreeMap<Ticket, Client>,
     sent_bytes: usize,
-    /// The latest one-way messages with a `msg_id`, which a host gives to all. These take no room, and stay only for their errors.
+    /// The latest one-way messages with a `msg_id`, which a host gives to all. They don't count towards the
+    /// limits, and are kept only so that their errors can be delivered.
     one_way: BTreeMap<Ticket, Client>,
     instance: Option<InstanceId>,
 }

@@ -175,7 +175,7 @@ impl Member {
         pending::<()>().await;
     }
 
-    /// Waits until the successor has the whole log, and knows the present timeouts as a majority does.
+    /// Waits until the successor has the whole log, and knows the current timeouts as a majority does.
     async fn prepare_transfer(&self, successor: &Peer) -> Result<()> {
         let announced = Some(self.node.now());
 

@@ -113,7 +113,8 @@ impl Member {
         Err(Error::timeout("it can't reach a majority"))
     }
 
-    /// Tells the followers to be patient if these records are large, because heartbeats will wait behind them.
+    /// Asks the followers to lengthen their timeouts if these records are large, because heartbeats will be
+    /// queued behind them.
     pub(super) async fn prepare_write(&self, records: &Raw) {
         let time = TIME_PER_BYTE * u32::try_from(records.get().len()).unwrap_or(u32::MAX);
 

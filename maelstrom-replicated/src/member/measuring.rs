@@ -59,7 +59,7 @@ impl Member {
     pub(super) async fn commits_within(&self, limit: Duration, bytes: usize) -> bool {
         let _paused = self.pause.begin();
 
-        // The present step, and then the batch that is on its way.
+        // Wait for the current step, and then for the batch that is in flight.
         self.node.sleep(NEXT_STEP).await;
         while self.replica.header().applied < self.replica.highest_log_id() {
             self.node.sleep(POLL_INTERVAL).await;

@@ -7,7 +7,7 @@
 //! | `forwarding.rs` | take requests to the leader, and replies back |
 //! | `leading.rs` | as the leader, run the service and commit its output |
 //! | `handover.rs` | as the leader, give way to a better member, with `programs.rs`, `measuring.rs` and `pause.rs` |
-//! | `converting.rs` | with a newer program, find out when the data may be converted, and copy it first |
+//! | `converting.rs` | with a newer program, find out when the data may be migrated, and copy it first |
 //! | `recovering.rs` | ask other members whether this disk is old, or has another history |
 //! | `catching_up.rs` | while it recovers without a leader, take the votes and entries of other members |
 //! | `roster.rs` | as the leader, add and remove members |
@@ -92,7 +92,7 @@ pub(crate) struct Member {
     fitness: Fitness,
     /// What the other members have said of their programs.
     programs: RefCell<BTreeMap<MemberId, Known>>,
-    /// For how long each other voter has been unable to lead, while the data awaits a conversion.
+    /// For how long each other voter has been unable to lead, while the data awaits a migration.
     unable_for: RefCell<BTreeMap<MemberId, Duration>>,
     /// Whether this leader has announced a migration, and not yet committed it.
     is_migrating: Cell<bool>,

@@ -58,7 +58,7 @@ impl Member {
         let (leader, _) =
             self.address().ok_or_else(|| Error::temporarily_unavailable(self.why_unavailable()))?;
 
-        // A request can't go in a circle, since each member passes it to the leader of a later election.
+        // A request can't loop, since each member passes it only to the leader of a later election.
         if leader.id != self.link.id {
             return self
                 .node

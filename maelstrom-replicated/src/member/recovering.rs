@@ -5,7 +5,8 @@
 //! # The phases of a recovery
 //! The *witnesses* are the other voters. Each promise that this disk may have forgotten is known to one of them.
 //!
-//! 1. The member asks its witnesses, until each has answered or is excused. Meanwhile it neither votes nor follows.
+//! 1. The member asks its witnesses, until each has answered or is skipped. Meanwhile it neither votes nor
+//!    follows.
 //! 2. It follows a leader, or votes for a candidate, that is as far as the answers demand. Without either, it
 //!    [catches up](super::catching_up) from the witnesses.
 //! 3. Once it is that far itself, it trusts its disk. A proof that the disk is old begins another recovery.

@@ -21,7 +21,7 @@ use crate::{
     timing::{ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, NEXT_STEP, STEP_TIME},
 };
 
-/// The instant at which a node starts. It leaves room to subtract from it.
+/// The instant at which a node starts. It is far from zero, so that subtracting a duration can't underflow.
 const START: Duration = Duration::from_hours(24);
 /// How much one step can multiply the slowdown. The process may only have been suspended during that step.
 const MAX_RISE_BY_STEP: u32 = 8;
@@ -76,13 +76,14 @@ impl Clock {
         self.slowdown.borrow_mut().need(factor, self.node.now());
     }
 
-    /// Forgets what this member has measured, also of the present step.
+    /// Discards the delays that this member has measured, including that of the current step.
     pub(crate) fn forget_delays(&self) {
         self.step.set(None);
         self.slowdown.borrow_mut().forget_needs();
     }
 
-    /// Notes that the present step does a leader's work, so that its time counts, with its sync.
+    /// Notes that the current step does a leader's work, so that its duration is measured, including its
+    /// sync.
     pub(crate) fn time_step(&self) {
         if self.step.get().is_none() {
             self.step.set(Some((self.node.now(), self.factor())));

@@ -33,7 +33,7 @@ struct Within<T> {
     work: Option<LocalBoxFuture<'static, T>>,
 }
 
-/// Makes the former node current again when it is dropped.
+/// A guard that makes the previous node current again when it is dropped.
 pub(crate) struct Entered(Option<Rc<Clock>>);
 
 pub(super) fn current() -> Rc<Clock> {

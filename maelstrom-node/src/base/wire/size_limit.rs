@@ -15,7 +15,7 @@ thread_local! {
     static IS_EXCEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Restores the former limit, also after a panic.
+/// A guard that restores the previous limit, also after a panic.
 struct Scope(usize);
 
 /// Writes into an empty buffer. Returns whether the text has fitted; otherwise the buffer has some part of it.

@@ -45,7 +45,8 @@ impl fmt::Display for BadCall {
     }
 }
 
-/// Returns the members of a request's body, with the type and without braces. `json` has its fields, or is blank.
+/// Returns the JSON fields of a request's body, including `type`, without the surrounding braces. `json` is
+/// the HTTP body, which is an object or blank.
 pub fn request_members(kind: &str, json: &[u8]) -> Result<String, BadCall> {
     if kind == "init" {
         return Err(BadCall::Init);
@@ -85,7 +86,7 @@ pub fn field<T: DeserializeOwned>(fields: &Fields<'_>, name: &str) -> Option<T> 
     serde_json::from_str(fields.get(name)?.get()).ok()
 }
 
-/// Returns the members of a body with this type, and without ids.
+/// Returns the JSON fields of a body with this type, without the ids and the surrounding braces.
 pub(super) fn members(kind: &Value, fields: &Fields<'_>) -> String {
     let mut text = format!(r#""type":{kind}"#);
 

@@ -157,7 +157,7 @@ impl Ledger {
         Ok(retained.map_or(Found::Nothing { earlier: Vec::new() }, Found::Entry))
     }
 
-    /// Makes room for a new key, or refuses it.
+    /// Frees capacity for a new key, or returns an error if the ledger stays full.
     pub(crate) fn ensure_capacity(&self, storage: Storage<'_>, request: Request) -> Result<()> {
         let (recent, retained) = (self.recent(storage), self.retained(storage));
         recent.ensure_capacity(*self.live_periods().start())?;

@@ -2,7 +2,8 @@
 //!
 //! A key is stored behind a number by which it expires, so the oldest comes first.
 //!
-//! When there is no room, large replies are dropped, and their keys stay. Otherwise a few reads could keep out all writes.
+//! When the table is full, large replies are dropped, but their keys stay. Otherwise a few large reads could
+//! keep out all writes.
 
 use std::{cell::RefCell, cmp::Reverse, collections::BTreeSet};
 
@@ -17,7 +18,8 @@ use crate::{
     storage::{Json, Storage},
 };
 
-/// The number of expired keys that a new one removes, so that they go faster than they came, and no step takes long.
+/// The number of expired keys that are removed for each new key. So keys are removed faster than they are
+/// added, and no step takes long.
 const REMOVALS_PER_KEY: usize = 8;
 
 /// The stored forms of the outcomes without a reply.
@@ -43,13 +45,14 @@ struct LargeEntry {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// The number of entries, and their size as records, from which new keys are refused.
+    /// The number of entries at which new keys are refused. `bytes` is the same limit for their size as
+    /// records.
     pub(super) keys: usize,
     pub(super) bytes: usize,
-    /// The room beyond that for the replies of handlers that have begun.
+    /// Extra capacity beyond `bytes`, for the replies of handlers that have already begun.
     pub(super) spare_bytes: usize,
     pub(super) reply_bytes: usize,
-    /// The size of an entry's value up to which it keeps its reply for as long as its key.
+    /// An entry of up to this size keeps its reply for as long as its key.
     pub(super) small_bytes: usize,
 }
 
@@ -64,7 +67,7 @@ pub(crate) enum Outcome {
     Begun,
     /// The payload of its reply.
     Replied(OwnedJson),
-    /// There was no room for the reply, or a later key has needed that room.
+    /// The reply was dropped: there was no capacity for it, or a later key needed the space.
     TooLarge,
 }
 
@@ -106,7 +109,8 @@ impl Table<'_> {
         Entry::read(&request, outcome).map(Some).ok_or_else(invalid)
     }
 
-    /// Tries to make room for a new key, at the expense of the keys before `first_live` and then of large replies.
+    /// Tries to free capacity for a new key, by removing the keys before `first_live`, and then large
+    /// replies.
     pub(super) fn ensure_capacity(&self, first_live: u64) -> Result<()> {
         let mut removed = 0;
         while (removed < REMOVALS_PER_KEY || self.is_full()) && self.remove_expired(first_live) {

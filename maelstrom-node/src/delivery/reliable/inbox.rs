@@ -210,7 +210,8 @@ impl Inbox {
         Ok(admission)
     }
 
-    /// Adds the cursor of a replaced stream to its sender's log. Without room, the oldest one is forgotten.
+    /// Adds the cursor of a replaced stream to its sender's log. If the log is full, the oldest cursor is
+    /// forgotten.
     fn remember(&mut self, log: Storage<'_>, cursor: Cursor, is_member: bool) -> Result<()> {
         let has_capacity =
             entry_count(log) < MAX_REPLACED && (is_member || self.replaced < MAX_REPLACED_OF_ALL);

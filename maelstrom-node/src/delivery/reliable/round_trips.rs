@@ -9,7 +9,7 @@ use super::{
 
 /// The number of batches that are remembered.
 const WINDOW: usize = 8;
-/// The longest time that the loss of one batch can cost.
+/// The maximum acknowledgement timeout, and so the longest delay that the loss of one batch can cause.
 const MAX_ACK_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The latest batches to one receiver, and how long their acknowledgements took.
@@ -22,7 +22,7 @@ pub(crate) struct RoundTrips {
     sent_batches: VecDeque<SentBatch>,
 }
 
-/// The last copy of a batch.
+/// The latest transmission of a batch.
 #[derive(Debug)]
 struct SentBatch {
     first: u64,

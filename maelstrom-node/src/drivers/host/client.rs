@@ -65,7 +65,8 @@ impl<P: Protocol + ?Sized + 'static> HostClient<P> {
                 let result = result
                     .unwrap_or_else(|panic| Err(runtime.report_panic("calling the node", panic).into()));
 
-                // Who has the result finds room for another call.
+                // Release the permit first, so that whoever receives the result can make another call at
+                // once.
                 drop(permit);
                 let _ = sender.send(result);
             })

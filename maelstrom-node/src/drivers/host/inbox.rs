@@ -46,7 +46,7 @@ pub(super) struct Arrivals {
     is_woken: bool,
 }
 
-/// The room of one running call, until it is dropped.
+/// A semaphore permit for one running call, which is released when it is dropped.
 pub(super) struct Permit {
     pub(super) inbox: Inbox,
     pub(super) function: TypeId,

@@ -73,8 +73,9 @@ impl HostOptions {
         self
     }
 
-    /// Sets how long a starting member of a replicated service waits for a silent member. An upgraded leader waits equally long for a
-    /// silent member with the old program, before it converts the data to a new `version`.
+    /// Sets how long a starting member of a replicated service waits for a silent member. An upgraded leader
+    /// waits equally long for a silent member with the old program, before it migrates the data to a new
+    /// `version`.
     ///
     /// The default is 15 s. A node that is not replicated ignores this setting.
     #[must_use]

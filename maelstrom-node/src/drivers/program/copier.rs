@@ -1,7 +1,8 @@
 //! Decides when to make the [backup copy](crate::storage::kept_copies) of the data from before a migration.
 //!
-//! A bare node's copy comes right before the batch that raises a version, so a conversion that fails leaves none. A wrapper asks for
-//! the copies of its inner node. Those get a thread, because a member that is silent for so long would lose its leadership.
+//! An unreplicated node's copy is written right before the batch that raises a version, so a migration that
+//! fails leaves none. A wrapper asks for the copies of its inner node. Those are written on a separate
+//! thread, because a member that is silent for so long would lose its leadership.
 
 use std::{
     path::PathBuf,
@@ -36,7 +37,8 @@ impl Copier {
         Self { directory, unconverted, running: None }
     }
 
-    /// Makes the copy if this batch is the conversion. After an error, the batch must not be stored.
+    /// Writes the backup copy if this batch contains the migration. After an error, the batch must not be
+    /// stored.
     pub(super) fn before_storing(&mut self, runtime: &Runtime, batch: &Batch) -> Result<()> {
         let is_converted =
             |data: &mut Snapshot| !batch.is_empty() && needs_conversion(data, &versions_set_by(batch));

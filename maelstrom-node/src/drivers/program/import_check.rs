@@ -8,8 +8,8 @@
 //! | `describe` | lists what it declares | `program` |
 //! | `check` | reads a batch of records from each line of stdin, and starts its node on them | `started` or `failed` |
 //!
-//! A report is a line with [`REPORT_PREFIX`] and a JSON object. The two sides may be of different releases, so the reports only
-//! gain members and kinds, and the host ignores those that it does not know.
+//! A report is a line with [`REPORT_PREFIX`] and a JSON object. The two sides may be of different releases,
+//! so the reports only ever gain new fields and kinds, and the host ignores those that it does not know.
 
 use std::{env, ffi::OsString, io, process, time::Duration};
 

@@ -122,7 +122,7 @@ const STARTED_VARIABLE: &str = "MAELSTROM_LOCKSTEP_STARTED";
 /// The newest version of the protocol that this driver supports.
 const VERSION: u64 = 1;
 
-/// The maximum length of a command: that of a message, and room for the words before it.
+/// The maximum length of a command: that of a message, plus space for the words before it.
 const MAX_COMMAND_BYTES: usize = MAX_LINE_BYTES + 64;
 
 /// The capacity of a pipe. A response that fits into it is written at once, as each write may wake the simulation.

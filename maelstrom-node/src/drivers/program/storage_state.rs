@@ -26,7 +26,7 @@ impl StorageState {
             return;
         }
 
-        // Without the last member, a host would demand more room than this program needs.
+        // Without the last field, a host would demand more free space than this program needs.
         let state = json!({"stored_bytes": present.stored_bytes, "compaction_error": present.compaction_error, "compacts_early": true});
 
         supervisor.note_storage(format!("{state}\n").as_bytes());

@@ -21,7 +21,7 @@ pub(super) struct OwnCall {
     pub(super) line: String,
     /// When it times out: by its `timeout`, by its `deadline`, or by a `within` around it.
     pub(super) deadline: Option<Duration>,
-    /// Whether it was sent before the present `request` or `run`.
+    /// Whether the call was sent before the current `request` or `run`.
     pub(super) is_earlier: bool,
 }
 

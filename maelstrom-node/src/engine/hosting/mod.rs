@@ -63,7 +63,8 @@ pub(super) fn end_start(engine: &AnyEngine) {
     }
 }
 
-/// Returns `init_ok`, with all that the host has asked for. A host can't ask later, since a foreign node may crash on the question.
+/// Returns `init_ok`, with all that the host has asked for. A host can't ask later, since a node that is not
+/// built with this crate may crash on such a request.
 pub(super) fn init_reply(engine: &AnyEngine) -> Value {
     let mut reply = json!({"type": "init_ok"});
     let Some(deployment) = engine.runtime().identity().deployment else { return reply };

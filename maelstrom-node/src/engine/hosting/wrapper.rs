@@ -213,7 +213,7 @@ pub fn notify(ctx: &Outer, notice: Notice) {
     ctx.runtime().notify(notice);
 }
 
-/// Stops the node after the present round of its tasks. Only a task may call this.
+/// Stops the node after the current round of its tasks. Only a task may call this.
 pub fn halt(ctx: &Outer, outcome: Result<()>) {
     ctx.runtime().halt(outcome);
 }

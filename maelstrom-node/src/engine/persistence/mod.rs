@@ -57,7 +57,7 @@ pub(super) struct Persistence {
     /// Whether the node or one of its parts lists a durable field, or is atomic.
     has_fields: bool,
     checkpoint: Checkpoint,
-    /// Whether the last durable timer has left no room in its step.
+    /// Whether the last durable timer has filled its step, so that no tasks could run in it.
     have_timers_filled_step: bool,
     /// The sender and the place of the reliable message that is held if a refused write stops the node in this step.
     message_to_hold: Option<(NodeId, Cursor)>,

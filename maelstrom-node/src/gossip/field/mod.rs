@@ -282,7 +282,7 @@ impl<T: 'static> Gossip<T> {
 }
 
 impl<T, G: Deref<Target = Gossiper>> Whole<'_, T, G> {
-    /// Panics if a change would erase what another program has written. Only a conversion may do that.
+    /// Panics if a change would erase data that another version has written. Only a migration may do that.
     fn refuse_erasure(&self, delta: &Delta) {
         if let Some((write, path)) = self.gossiper.memory.state.store.erased_path(delta)
             && !is_converting(self.ctx)

@@ -40,7 +40,8 @@ impl Gossiper {
         }
     }
 
-    /// Sends an answer to the present message, if there is one, and the batches for which that message has made room.
+    /// Sends the answer to the current message, if there is one, and the batches that fit into the send
+    /// window after that message.
     pub(crate) fn respond(&mut self, ctx: &Context<Self>, answer: Option<Content>) {
         self.fill(ctx.sender());
         let due = self.open_link(ctx.sender()).outbox.window.take_due();

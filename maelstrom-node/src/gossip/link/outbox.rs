@@ -135,7 +135,7 @@ impl Outbox {
         self.repair = Some(Repair::new(snapshot, options.small_bytes()));
     }
 
-    /// Moves questions and pieces into the window, as far as it has room.
+    /// Moves questions and pieces into the send window, up to its capacity.
     pub(crate) fn fill(&mut self, packer: &mut Packer) {
         while self.window.has_capacity(Lane::Repair, packer.message_bytes)
             && let Some(load) = self.next_for_repair(packer)

@@ -8,10 +8,11 @@ use crate::gossip::state::log::Position;
 /// A peer that restarts once is given the time to catch up.
 const RESTARTS_TO_STALL: u8 = 2;
 
-/// What has gone wrong on a link since it last worked. Unlike the rest of the link, it outlasts restarts of the peer.
+/// The timeouts and peer restarts on a link since it last worked. Unlike the rest of the link's state, it
+/// survives restarts of the peer.
 #[derive(Clone, Copy, Hash)]
 pub(super) struct StallDetector {
-    /// The position of this replica at the first setback.
+    /// The position of this replica at the first timeout or restart.
     position: Position,
     overdue_rounds: u8,
     restarts: u8,
@@ -36,7 +37,7 @@ impl StallDetector {
 
     /// Notes that a message has come from another incarnation than the last.
     pub(super) fn note_restart(&mut self, old: u64, new: u64) {
-        // A late message of the former incarnation looks like two more restarts.
+        // A late message from the previous incarnation looks like two more restarts.
         if self.former == Some(old) || self.former == Some(new) {
             return;
         }

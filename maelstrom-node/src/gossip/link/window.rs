@@ -32,7 +32,8 @@ pub(crate) struct Window {
     unacknowledged: Vec<Sent>,
     /// The rounds for which an acknowledgement has been due.
     waited: u8,
-    /// The rounds after which the peer is suspected. They grow on a slow link, where reports of its absence would never end.
+    /// The number of rounds without an acknowledgement after which the peer is suspected. It grows on a slow
+    /// link, where the peer would otherwise be reported as down again and again.
     pub(crate) patience: u8,
     /// Whether the peer has to get a new batch, even if there is nothing to send.
     must_probe: bool,
@@ -48,7 +49,8 @@ pub(crate) enum Load {
     Reports(Reports),
 }
 
-/// Each lane has its own room, so new changes travel during a repair, and the log does not overflow again meanwhile.
+/// A class of batches with its own capacity in the window. So new changes are sent during a repair, and the
+/// log does not overflow again meanwhile.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Lane {
     Probes,
@@ -143,7 +145,7 @@ impl Window {
     /// Adds the probe that was asked for, unless another batch has taken its place.
     pub(crate) fn add_probe(&mut self, packer: &mut Packer) {
         if self.must_probe {
-            // The acknowledgement of an older probe would not show that the peer has seen the present header.
+            // The acknowledgement of an older probe would not show that the peer has seen the current header.
             self.clear(Lane::Probes);
             self.add(Load::Probe, packer);
         }

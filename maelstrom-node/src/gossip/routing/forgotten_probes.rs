@@ -1,8 +1,9 @@
 //! [`ForgottenProbes`], which schedules probes to the nodes removed by `forget_peer`, after a start, a change or a new
 //! report.
 //!
-//! A forgotten node that still runs normally comes back by itself. But two sides of a partition may forget each other, and neither
-//! can tell that from a farewell. Probing all the time would end the silence of an idle cluster.
+//! A forgotten node that still runs normally comes back by itself. But two sides of a partition may forget
+//! each other, and neither can distinguish that from a node that has left for good. Continuous probing would
+//! keep an idle cluster sending messages.
 
 use std::mem;
 
@@ -17,7 +18,7 @@ const PAUSE_ROUNDS: u8 = 2;
 pub(crate) struct ForgottenProbes {
     pub(crate) forgotten: Vec<NodeId>,
     is_requested: bool,
-    /// The nodes that the present pass has not reached yet.
+    /// The nodes that the current pass has not probed yet.
     ungreeted: Vec<NodeId>,
     pause: u8,
 }

@@ -58,7 +58,7 @@ impl Log {
         *self = Self { start: self.head(), ..Self::new(self.max_bytes) };
     }
 
-    /// Returns the position of the present state.
+    /// Returns the position of the current state.
     pub(crate) fn head(&self) -> Position {
         self.start + self.entries.len() as u64
     }

@@ -44,14 +44,14 @@ macro_rules! impl_extreme {
         }
 
         impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, $extreme<T>> {
-            /// Keeps a value if it beats the present one. Returns whether it does.
+            /// Records a value. Returns whether it has replaced the current one.
             pub fn record(&mut self, value: T) -> bool {
                 self.apply(value)
             }
         }
 
         impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<$extreme<T>> {
-            /// Keeps a value if it beats the present one. Returns whether it does.
+            /// Records a value. Returns whether it has replaced the current one.
             #[track_caller]
             pub fn record(&mut self, value: T) -> bool {
                 self.edit().record(value)

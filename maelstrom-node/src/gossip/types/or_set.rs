@@ -24,8 +24,8 @@ use crate::gossip::{Edit, Gossip, Merge};
 /// A removal undoes the insertions that its replica has seen. So **an insertion wins over a concurrent removal**, also if the element was
 /// there already.
 ///
-/// Removed elements are not kept. The set only remembers which insertions it has seen, as ranges of sequence numbers: about one range for
-/// each replica and each present element. `==` compares these ranges too.
+/// Removed elements are not kept. The set only remembers which insertions it has seen, as ranges of sequence
+/// numbers: about one range for each replica and each remaining element. `==` compares these ranges too.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrSet<T> {
     elements: BTreeMap<T, BTreeSet<Dot>>,

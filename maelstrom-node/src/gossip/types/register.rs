@@ -78,7 +78,8 @@ impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, Reg
         self.set_at(stamp, value);
     }
 
-    /// Writes a value with a stamp that other registers may share. Returns whether it wins over the present value.
+    /// Writes a value with a stamp that other registers may share. Returns whether it wins over the current
+    /// value.
     ///
     /// If one register gets two values with the same stamp, the one with the greater JSON text wins.
     pub fn set_at(&mut self, stamp: Stamp, value: T) -> bool {

@@ -107,7 +107,8 @@ impl Checks {
         }
     }
 
-    /// Makes the present state the next `before`, since no handler is to blame for what a test has changed.
+    /// Makes the current state the next `before`, since no handler is responsible for what a test has
+    /// changed.
     pub(crate) fn accept_changes(&self, node: &mut dyn AnyNode) {
         for invariants in self.invariants.borrow_mut().iter_mut() {
             invariants.accept_changes(node);

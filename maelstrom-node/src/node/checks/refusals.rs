@@ -1,7 +1,8 @@
 //! Finds a handler that changes a durable field, and then gives its client a definite error, which says that nothing has happened.
 //!
-//! The fields are saved after each handler and each poll, so each change has one author. What counts is the net change at the time of the
-//! error, so a handler may take back what it has done. An `async` handler is excused in two cases:
+//! The fields are saved after each handler and each poll, so each change has one author. What counts is the
+//! net change at the time of the error, so a handler may take back what it has done. An `async` handler is
+//! exempt from the check in two cases:
 //!
 //! - Other code has written one of its entries meanwhile. Then the values don't show whether it has taken its own change back.
 //! - The node has peers. A protocol such as Raft stores a request before it knows the outcome.
@@ -41,7 +42,8 @@ use crate::{
 pub(crate) struct Refusals {
     /// The definite error that the running handler has returned to a client.
     error: Cell<Option<ErrorCode>>,
-    /// What waiting handlers have changed, by the lines of their messages. An excused one has `None`. The backlog limits their number.
+    /// What waiting handlers have changed, by the lines of their messages. A handler that is exempt from the
+    /// check has `None`. The backlog limits their number.
     waiting: RefCell<BTreeMap<u64, Option<OldValues>>>,
     /// Whether a field could not be saved, so that changes have no known author any more.
     has_lost_track: Cell<bool>,

@@ -105,7 +105,7 @@ impl<N: Node> Context<N> {
 }
 
 impl AnyContext {
-    /// Returns whether there is room for one more handler that waits. If not, it refuses the message.
+    /// Returns whether the backlog has capacity for one more waiting handler. If not, it refuses the message.
     fn admits(&self, name: &str) -> bool {
         if let Some(collector) = self.collector() {
             collector.is_async.set(true);

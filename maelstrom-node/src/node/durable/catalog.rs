@@ -33,7 +33,7 @@ pub(crate) struct Catalog {
     pub(super) part: String,
     pub(super) version: u32,
     pub(super) names: Names,
-    /// Former fields whose data is still there, which has been logged.
+    /// Removed fields whose data is still stored, and has been reported in the log.
     pub(super) ownerless: Names,
     moved_values: Names,
     moved_maps: Names,

@@ -27,7 +27,7 @@ use crate::{
     storage::{FieldData, FieldHome, Storage, Store},
 };
 
-/// The catalogs of the node and all its parts, present or not, before the conversion and `#[init]`.
+/// The catalogs of the node and all its parts, current or removed, before the migration and `#[init]`.
 pub(crate) struct FoundFields {
     catalogs: Vec<Catalog>,
     parts: FoundData,

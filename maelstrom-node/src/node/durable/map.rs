@@ -89,7 +89,7 @@ impl<K, V> DurableMap<K, V> {
 }
 
 impl<K: Ord + Clone, V> DurableMap<K, V> {
-    /// Sets the value of a key, and returns its former value.
+    /// Sets the value of a key, and returns its previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.entry(key) {
             Entry::Occupied(mut entry) => Some(entry.insert(value)),

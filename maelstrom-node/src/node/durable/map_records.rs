@@ -95,7 +95,7 @@ impl<K: Key, V: Storable> DurableMap<K, V> {
         Ok(())
     }
 
-    /// Returns whether the entry has left its former place.
+    /// Stores one touched entry. Returns whether the entry has moved away from its previous place.
     fn save_entry(&self, touched: &K, records: &FieldRecords<'_>) -> Result<bool> {
         let entry = self.entries.get_key_value(touched);
         let old_place = self.changes.old_places.get(touched);

@@ -47,7 +47,7 @@ pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
     fields
 }
 
-/// Returns whether a program with these versions converts any part of the data at its start.
+/// Returns whether a program with these versions migrates any part of the data at its start.
 pub fn needs_conversion(data: &Snapshot, program: &Versions) -> bool {
     let store = Store::new(data.clone(), None);
     let stored = stored_versions(data);
@@ -62,8 +62,8 @@ pub fn running_time(data: &Snapshot) -> Duration {
 
 /// Returns the records that prepare `data` for the contents of these fields, which are pairs of a part and a name.
 ///
-/// A part without data gets the program's version, or else its new contents would be converted. And each field is listed, or else
-/// an empty map would get its first values.
+/// A part without data gets the program's version, or else its new contents would be migrated. And each field
+/// is listed, or else an empty map would get its initial values.
 pub fn declare_fields(data: &Snapshot, program: &Versions, fields: &[(&str, &str)]) -> Result<Batch> {
     let store = Store::new(data.clone(), None);
 

@@ -322,7 +322,8 @@ impl Slot {
     }
 }
 
-/// Makes the value that is now in each field the stored one, and notes any former value that still exists. It writes nothing.
+/// Makes the value that is now in each field the stored one, and notes any previous value that still exists.
+/// It writes nothing.
 pub(super) fn follow_values(slots: &mut [Slot], state: &mut dyn Any) -> Result<()> {
     slots.iter_mut().try_for_each(|slot| slot.reconcile(state, |_, _| Ok(())))
 }

@@ -88,7 +88,8 @@ impl Tag {
         Rc::as_ptr(&self.0) == noted.0.as_ptr()
     }
 
-    /// Makes it the value of a field. It becomes a new tag, so that neither a watch nor its former field refers to it any more.
+    /// Marks the value as belonging to a field. The value gets a new tag, so that neither a watch nor its
+    /// previous field refers to it any more.
     pub(super) fn adopt(&mut self) -> Noted {
         *self = Self::with_status(self.0.type_name, Status::Stored);
         Noted(Rc::downgrade(&self.0))
@@ -115,7 +116,7 @@ impl Noted {
         self.0.upgrade().is_some_and(|label| label.status.get() == Status::Unseen)
     }
 
-    /// Returns the complaint about a value that still exists, outside of all listed fields.
+    /// Returns the error text for a value that still exists, but is in no listed field.
     pub(crate) fn unlisted_error(&self) -> Option<String> {
         let label = self.0.upgrade()?;
 
@@ -149,7 +150,8 @@ impl Watch {
         NOTED.with_borrow_mut(|noted| noted.split_off(noted.len() - count))
     }
 
-    /// Returns the complaint about a value of the innermost watch. An unchanged clone does not count, since its field has its data.
+    /// Returns the error text for the first unlisted value that the innermost watch has collected. An
+    /// unchanged clone does not count, since the original's field stores its data.
     pub(super) fn first_unlisted_error() -> Option<String> {
         NOTED.with_borrow(|noted| {
             let innermost = &noted[noted.len() - COUNT.get()?..];

@@ -1,8 +1,9 @@
 //! Schema versions of a node's stored data, and the migrations that raise them at startup.
 //!
-//! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a *conversion*. Before any `#[init]`, it
-//! calls the functions in `convert(…)` and writes the new versions, so all of that is in one batch. The batch is
-//! [held back](crate::shared_state::held_start) while the start may still fail.
+//! The node and each part have their version in their [`Catalog`]. A start that finds a lower one is a
+//! *migration*. Before any `#[init]`, it calls the functions in `convert(…)` and writes the new versions, so
+//! all of that is in one batch. The batch is [held back](crate::shared_state::held_start) while the start may
+//! still fail.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ pub struct Migration {
     pub run: fn(Storage<'_>) -> Result<()>,
 }
 
-/// The versions that a start has to store.
+/// The versions that a start has to store, and the parts that it has to migrate.
 pub(crate) struct MigrationPlan {
     /// The versions of the parts that have no stored data yet.
     new: Versions,
@@ -69,11 +70,12 @@ impl MigrationPlan {
         self.raised.iter().map(|raised| raised.node.version).max()
     }
 
-    /// Converts the older data, and writes all versions. The start has to [release](super::release_start) these writes at its end.
+    /// Migrates the older data, and writes all versions. The start has to [release](super::release_start)
+    /// these writes at its end.
     pub(crate) fn run(&self, store: &Store) -> Result<()> {
         write_versions(store, &self.new)?;
 
-        // A part comes before its owner, which then finds that part's data in its present form.
+        // A part comes before its owner, which then finds that part's data in its current form.
         for Raised { part, stored_version, node } in self.raised.iter().rev() {
             for Migration { version, run } in node.migrations.iter().filter(|it| it.version > *stored_version)
             {

@@ -20,7 +20,7 @@ const PARTS: &str = "$durable/parts";
 const PART: &str = "part";
 const GOSSIP: &str = "gossip";
 const MERGE_FIELD: &str = "field";
-/// A start has gone without it, and was not refused.
+/// The status of a name that a successful start no longer had.
 const FORMER: &str = "former";
 
 struct Declared {

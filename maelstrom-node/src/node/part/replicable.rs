@@ -85,7 +85,8 @@ impl Messages {
                 .any(|part| part.kind.is_node() && part.messages.has_unlisted_field_anywhere())
     }
 
-    /// The macro can't see the fields, but each one that holds anything takes room.
+    /// Whether the node may have a field that its annotation does not list. The macro can't see the fields,
+    /// so this compares sizes: any field that holds data adds to the node's size.
     ///
     /// Durable fields and parts are aligned like a `u128`. So a node has no padding between them, which would look like a field.
     pub(super) const fn has_unlisted_field(&self) -> bool {

@@ -51,7 +51,8 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
             Some(catalog) => Some(durable::load(&ctx, messages, catalog, state.any_state()).await?),
         };
 
-        // A first start, a new field and a conversion have no state before them that this version has made.
+        // Only a plain restart finds a state that this version has written. A first start, a new field and a
+        // migration do not.
         let is_restart = store.next_record() == first_record && !has_new_field && !store.raises_version.get();
 
         for (part, messages) in state.parts().iter().zip(messages.parts) {

@@ -18,7 +18,7 @@ use ulid::Ulid;
 
 use super::stable_hasher::hash;
 
-/// The time between two timers that were set in different steps for the same time. It leaves room for a
+/// The time between two timers that were set in different steps for the same time. It is large enough for the
 /// driver's ticks between readings of the clock.
 const TIMER_SPACING: Duration = Duration::from_micros(1);
 /// Timers that are this near count as set for the same time.

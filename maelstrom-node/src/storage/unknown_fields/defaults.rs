@@ -176,7 +176,8 @@ impl Schema {
         let mut undeclared: Vec<Declaration> = undeclared.into_values().collect();
         undeclared.sort_by_cached_key(|declaration| format!("{declaration:?}"));
 
-        // A changed default is declared even at the limit, since the former one would let an older program drop data.
+        // A changed default is declared even at the limit, since the previous one would let an older program
+        // drop data.
         let mut free_slots = declared.by_key.values().map(Vec::len).sum::<usize>()..MAX_DECLARATIONS;
         undeclared.retain(|declaration| declared.has_path_of(declaration) || free_slots.next().is_some());
         undeclared

@@ -65,7 +65,7 @@ impl Sessions {
 }
 
 impl Session {
-    /// Returns the key of its present call.
+    /// Returns the key of the session's current call.
     pub fn key(&self) -> Key<'_> {
         Key::Numbered { session: (*self.name).into(), number: self.number }
     }

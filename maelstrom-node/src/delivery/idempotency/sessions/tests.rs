@@ -246,7 +246,7 @@ impl World {
                     self.successes += 1;
                 }
                 Err(error) if error.code() == ErrorCode::PreconditionFailed => _ = self.failed.insert(call),
-                // Only a handler that a kill has cut short has an excuse.
+                // This error is allowed only if a kill has interrupted the handler.
                 Err(error) => assert!(
                     self.trouble == Trouble::All
                         || self.trouble == Trouble::Replacements

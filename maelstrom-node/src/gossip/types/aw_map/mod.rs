@@ -60,10 +60,11 @@ use crate::gossip::Merge;
 ///
 /// # Size
 ///
-/// The map keeps only the updates that no later update has superseded. Of removed updates, it remembers ranges of sequence numbers: about
-/// one range for each replica and each present update. A removed counter also leaves a record for each other replica that had added to it,
-/// until that replica next updates any key. A node that restarts becomes a new replica, so the records of its former replica stay for good.
-/// `==` compares these ranges and records too.
+/// The map keeps only the updates that no later update has superseded. Of removed updates, it remembers
+/// ranges of sequence numbers: about one range for each replica and each remaining update. A removed counter
+/// also leaves a record for each other replica that had added to it, until that replica next updates any key.
+/// A node that restarts becomes a new replica, so the records of its previous replica stay for good. `==`
+/// compares these ranges and records too.
 ///
 /// The map stores the updates itself. The values that it returns are only views for reading, and their own [`deltas`](Merge::deltas) do not
 /// rebuild them.

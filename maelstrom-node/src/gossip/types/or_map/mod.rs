@@ -37,9 +37,9 @@ use crate::gossip::Merge;
 /// - In a nested [`AwMap`](crate::gossip::AwMap), the new value of an overwrite goes to one entry. A concurrent removal of that entry
 ///   leaves neither the old value nor the new one.
 ///
-/// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values are not kept. The map only
-/// remembers which creations it has seen, as ranges of sequence numbers: about one range for each replica and each present entry. `==`
-/// compares these ranges too.
+/// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values
+/// are not kept. The map only remembers which creations it has seen, as ranges of sequence numbers: about one
+/// range for each replica and each remaining entry. `==` compares these ranges too.
 ///
 /// In an [`AwMap`](super::AwMap), the concurrent update survives.
 ///

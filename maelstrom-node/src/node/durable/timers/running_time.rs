@@ -88,7 +88,7 @@ impl RunningTime {
         }
     }
 
-    /// Writes the present time to a copy of the storage, so that a start from there loses none.
+    /// Writes the current running time to a copy of the storage, so that a start from there loses none.
     pub(super) fn write_to(&self, runtime: &Runtime, data: &mut Snapshot) {
         let store = Store::default();
         let nanos = self.at(runtime, runtime.now()).as_nanos();

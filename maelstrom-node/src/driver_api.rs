@@ -243,6 +243,7 @@ pub mod steps {
     };
 
     /// Returns whether the node is in a start that raises a version.
+    #[doc(alias = "is_migrating")]
     pub fn is_converting<N: Node>(ctx: &Context<N>) -> bool {
         ctx.runtime().store.raises_version.get()
     }

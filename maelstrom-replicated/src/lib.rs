@@ -1,5 +1,6 @@
-//! Makes a [`maelstrom`] node survive the loss of a machine. A cluster of [`Replicated<S>`](Replicated) behaves like one `S` with a disk, and
-//! a failover is a kill and a restart.
+//! State machine replication with Raft, which makes a [`maelstrom`] node survive the loss of a machine. A
+//! cluster of [`Replicated<S>`](Replicated) behaves like one `S` with a disk, and to that `S` a failover
+//! looks like a kill and a restart.
 //!
 #![doc = include_str!("../docs/crate.md")]
 
@@ -59,10 +60,11 @@ pub struct Replicated<S> {
 pub struct Client<'c, S: Node, To: Recipients>(S::Client<'c, To>);
 
 impl<S: Node> Replicated<S> {
-    /// Returns the node for a property of a test, if this member runs it.
+    /// Returns the inner node if this member currently runs it, for use in a test's properties.
     ///
-    /// The node is ahead of the log, so a failover may undo its last changes. For a moment, a deposed leader has one too, and
-    /// during an election no member has. So look for acknowledged writes with `eventually_in_cluster`.
+    /// The node is ahead of the log, so a failover may undo its last changes. A deposed leader briefly keeps
+    /// running its node too, and during an election no member runs one. So look for acknowledged writes with
+    /// `eventually_in_cluster`.
     pub fn node(&self) -> Option<Ref<'_, S>> {
         Ref::filter_map(self.member.engine()?, |engine| engine.node()?.downcast_ref()).ok()
     }

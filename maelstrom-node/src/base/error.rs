@@ -22,10 +22,10 @@ use crate::base::{
 /// The result of handlers and of [`run`](crate::run), with an [`Error`] by default.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// An error with one of Maelstrom's [codes](ErrorCode), a text, and optional further fields.
+/// An error with one of Maelstrom's [codes](ErrorCode), a text, and optional extra fields.
 ///
-/// An error that a handler returns becomes the reply `{"type": "error", "code": …, "text": …}`, with the further fields
-/// beside these. If no reply is expected, as for timers and events, it is logged.
+/// An error that a handler returns becomes the reply `{"type": "error", "code": …, "text": …}`, plus the
+/// extra fields. If no reply is expected, as for timers and events, it is logged.
 ///
 /// `?` converts these errors into code 13:
 ///
@@ -34,7 +34,8 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 /// - `Box<dyn Error>` and, with the feature `anyhow`, `anyhow::Error`. The text then has the chain of causes, and a boxed
 ///   `maelstrom::Error` keeps its code.
 ///
-/// Code 13 says that the operation may have happened. To reject a client's invalid input, write `.map_err(Error::malformed_request)?`.
+/// Code 13 (`crash`) is indefinite: it says that the operation may have happened. To reject a client's
+/// invalid input with a definite error, write `.map_err(Error::malformed_request)?`.
 ///
 /// ```
 /// use maelstrom::{Error, ErrorCode};
@@ -148,8 +149,8 @@ error_codes! {
 }
 
 impl ErrorCode {
-    /// Returns whether the operation certainly did not and will not happen. That is unknown after
-    /// [`Timeout`](Self::Timeout), [`Crash`](Self::Crash) and codes that are not Maelstrom's.
+    /// Returns whether the error is *definite*: the operation certainly did not and will not happen.
+    /// [`Timeout`](Self::Timeout), [`Crash`](Self::Crash) and codes that are not Maelstrom's are indefinite.
     pub fn is_definite(self) -> bool {
         !matches!(self.normalized(), Self::Timeout | Self::Crash | Self::Other(_))
     }
@@ -228,7 +229,8 @@ impl Error {
         }))
     }
 
-    /// Returns an error with a code of the node's own. To Maelstrom, the operation may have happened.
+    /// Returns an error with an application-defined code. Maelstrom treats such an error as indefinite: the
+    /// operation may have happened.
     ///
     /// # Panics
     /// If `code` is below 1000: those are Maelstrom's.
@@ -255,7 +257,7 @@ impl Error {
         self
     }
 
-    /// Prepends what was being done to the text: `"what: text"`.
+    /// Prepends context to the error's text, which becomes `"what: text"`.
     #[must_use]
     pub fn context(mut self, what: impl fmt::Display) -> Self {
         self.0.text = format!("{what}: {}", self.0.text);
@@ -272,18 +274,20 @@ impl Error {
         &self.0.text
     }
 
-    /// Returns the fields beside `code` and `text`.
+    /// Returns the extra fields: all except `code` and `text`.
     pub fn fields(&self) -> &Map<String, Value> {
         &self.0.fields
     }
 
-    /// Returns whether the operation certainly did not and will not happen; see [`ErrorCode::is_definite`].
+    /// Returns whether the error is *definite*: the operation certainly did not and will not happen. See
+    /// [`ErrorCode::is_definite`].
     pub fn is_definite(&self) -> bool {
         self.0.code.is_definite()
     }
 
     /// Turns a definite error into `timeout (0)`. Use it for the error of a retry, if an earlier attempt may have taken effect.
     /// [`Call::retries`](crate::Call::retries) does this, and so should a retry loop of your own.
+    #[doc(alias = "into_indefinite")]
     #[must_use]
     pub fn after_unknown_outcome(self) -> Self {
         if !self.is_definite() {
@@ -366,8 +370,8 @@ impl fmt::Display for Error {
     }
 }
 
-/// Like [`Display`](fmt::Display), followed by the further fields and the chain of causes: `main` prints errors this
-/// way.
+/// Formats the error like [`Display`](fmt::Display), followed by the extra fields and the chain of causes.
+/// `main` prints a returned error this way.
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")?;
@@ -435,7 +439,7 @@ impl From<Infallible> for Error {
     }
 }
 
-/// The code is 13, because whoever dropped the sender may have done its work before.
+/// Converts to code 13, because the code that dropped the sender may already have done its work.
 impl From<Canceled> for Error {
     fn from(_: Canceled) -> Self {
         Self::crash("the sender of a `oneshot` channel was dropped without a value")
@@ -495,7 +499,7 @@ impl From<anyhow::Error> for Error {
     }
 }
 
-/// Writes the payload of an error reply: `type`, `code`, `text`, and the further fields.
+/// Writes the payload of an error reply: `type`, `code`, `text`, and the extra fields.
 impl Serialize for Error {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;

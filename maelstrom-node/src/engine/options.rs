@@ -66,7 +66,8 @@ impl EngineOptions {
         self
     }
 
-    /// Sets what the node finds in its [`Storage`](crate::storage::Storage), by default nothing.
+    /// Sets the data that the node finds in its [`Storage`](crate::storage::Storage) at startup. By default
+    /// the storage is empty.
     #[must_use]
     pub fn stored(mut self, stored: Snapshot) -> Self {
         self.runtime.stored = Some(stored);
@@ -113,7 +114,7 @@ impl EngineOptions {
         self
     }
 
-    /// Sets the default time-out of [calls](crate::Call) to other nodes. It is 1 s.
+    /// Sets the default timeout of [calls](crate::Call) to other nodes, which is otherwise 1 s.
     #[must_use]
     pub fn call_timeout(mut self, time: Duration) -> Self {
         self.runtime.call_timeout = time;

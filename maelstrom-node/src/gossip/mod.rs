@@ -1,8 +1,8 @@
 //! CRDTs replicated by gossip: every node changes its own replica, and anti-entropy brings each change to the
 //! others, so that all replicas converge.
 //!
-//! Start with [`Gossip`], the field that holds such state. Its content is any type that implements
-//! [`Merge`](trait@Merge).
+//! Start with [`Gossip`], the field that holds such state. Its content is any CRDT, which here means any type
+//! that implements [`Merge`](trait@Merge).
 //!
 //! # How it works
 //!
@@ -30,8 +30,9 @@
 //! - If two nodes on the path of a change fail permanently at the same moment, the change may wait for the next change.
 //! - An idle link still carries a probe every 1.5 s if one of its two nodes could forget the link in a restart. That is the case if only
 //!   one of them has named the other in `set_peers`, or if a node's `node_ids` name no other node.
-//! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have left, the
-//!   cluster finds it with the next change. If they all lose their data at once, they catch up with each other alone.
+//! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have
+//!   left, the cluster finds it with the next change. If they all lose their data at once, they catch up only
+//!   with each other.
 //! - An `AwMap` and an `OrMap` can't read each other's data.
 //! - If an old version reads a value and writes it back, that is a new write without the fields that it does not know.
 //!   The node logs the first such write.

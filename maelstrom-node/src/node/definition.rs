@@ -39,7 +39,7 @@ use crate::{
     note = "add `#[maelstrom::node]` to an `impl` block of it that has at least one handler"
 )]
 pub trait Node: Sized + 'static {
-    /// What the engine passes to handlers: `Self`, or `Rc<Self>` if `async` handlers take `&self`.
+    /// The state that the engine passes to handlers: `Self`, or `Rc<Self>` if `async` handlers take `&self`.
     type State: NodeState<Self>;
 
     /// The argument of [`run_with`](crate::run_with), which [`init`](Self::init) receives. `()` if there is none.
@@ -52,7 +52,8 @@ pub trait Node: Sized + 'static {
     /// that wraps it.
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
 
-    /// The types of messages that it handles, for the node that it is a part of: by default all.
+    /// The message types that this node handles, by which an owner routes messages to it as a part. By
+    /// default it handles all types.
     #[doc(hidden)]
     const MESSAGES: &'static Messages = &Messages::UNDECLARED;
 
@@ -62,8 +63,9 @@ pub trait Node: Sized + 'static {
         Vec::new()
     }
 
-    /// Lets the type of a parameter read from the deserializer of a derived load. The macro implements it. A node
-    /// that is written by hand keeps the default, since `Parameter` is not part of the public interface.
+    /// Deserializes one parameter from the deserializer of a derived workload, which learns the shape of the
+    /// parameter's type that way. The macro implements this function. A node that is written by hand keeps
+    /// the default, since `Parameter` is not part of the public interface.
     ///
     /// # Errors
     /// If the type refuses the input.

@@ -6,8 +6,8 @@ use rand::{Rng, RngExt};
 
 use super::{Runtime, Sleep};
 
-/// The pauses between the attempts of a [`Call`](crate::Call). By default they double from 50 ms to 1 s, and
-/// each is up to half shorter or longer.
+/// Exponential backoff with jitter: the pauses between the attempts of a [`Call`](crate::Call). By default
+/// they double from 50 ms to 1 s, and each is randomly shortened or lengthened by up to 50%.
 ///
 /// ```
 /// use std::time::Duration;
@@ -39,7 +39,7 @@ impl Backoff {
         Self::exponential(pause, pause).jitter(0.0)
     }
 
-    /// Sets the factor from one pause to the next.
+    /// Sets the factor by which each pause is longer than the previous one.
     ///
     /// # Panics
     /// If it is below 1, or not finite.

@@ -52,8 +52,8 @@ pub struct OutputLine {
     pub dest: NodeId,
     /// The position in [`Output::bytes`], newline included.
     pub range: Range<usize>,
-    /// The number, from 0, of the input line whose handler sent this message, even if it was pending in between; `None`
-    /// for timers and injected events.
+    /// The index, from 0, of the input line whose handler sent this message, even if that handler was
+    /// suspended in between. `None` for timers and injected events.
     pub handled: Option<u64>,
 }
 

@@ -57,7 +57,7 @@ use crate::base::{
 /// ```
 ///
 /// # Errors
-/// Every operation fails if a stored key is no `K`, or if two of them are equal as `K`s.
+/// Every operation fails if a stored key can't be deserialized as a `K`, or if two of them are equal as `K`s.
 pub struct Map<'c, K, V> {
     storage: Storage<'c>,
     prefix: Prefix,
@@ -140,7 +140,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         self.with_index(|index| index.remove(key).is_some_and(|place| self.storage.remove(&place)))
     }
 
-    /// Returns whether it has this key.
+    /// Returns whether the map contains this key.
     ///
     /// # Errors
     /// If the map's [stored keys can't be read](Self#errors).
@@ -159,7 +159,7 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         self.with_index(|index| index.len())
     }
 
-    /// Returns whether it has no entries.
+    /// Returns whether the map is empty.
     ///
     /// # Errors
     /// If the map's [stored keys can't be read](Self#errors).
@@ -167,7 +167,8 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         Ok(self.len()? == 0)
     }
 
-    /// Returns the entries whose keys are in a range, in order: `range(..)` are all. A range that ends before its start is empty.
+    /// Returns the entries whose keys are in a range, in order: `range(..)` returns all entries. A range that
+    /// ends before its start is empty.
     pub fn range(&self, keys: impl RangeBounds<K>) -> Range<'c, K, V> {
         Range::new(self.clone(), (keys.start_bound().cloned(), keys.end_bound().cloned()))
     }

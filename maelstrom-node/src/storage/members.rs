@@ -27,6 +27,7 @@ struct Level {
 }
 
 /// Visits each field of a valid JSON text, after the fields nested within it.
+#[doc(alias = "for_each_field")]
 pub fn for_each_member(root: &str, json: &str, visit: &mut dyn FnMut(Member<'_>)) {
     if !json.contains('{') {
         return;

@@ -14,7 +14,8 @@ use crate::base::error::Result;
 
 /// The entries of a [`Map`] in a range of keys, from either end. Made by [`Map::range`].
 ///
-/// Each step finds and decodes one entry, so the map may change in between. An entry that can't be read is an `Err`.
+/// Each call of `next` looks up and decodes one entry, so the map may change in between. An entry that can't
+/// be read is an `Err`.
 #[must_use = "a range reads nothing until it is iterated"]
 pub struct Range<'c, K, V> {
     map: Map<'c, K, V>,

@@ -23,10 +23,11 @@ use crate::{
 /// The name of a replicated member's own tasks, which the user has not spawned. It begins like the member's own messages.
 const WRAPPER_TASK: &str = "$replicated.task";
 
-/// A task of [`Context::spawn`](crate::Context::spawn). Dropping this does not cancel it.
+/// A handle to a task started by [`Context::spawn`](crate::Context::spawn). Dropping the handle does not
+/// cancel the task.
 ///
-/// Awaiting it yields what the task returns, or error 13 if it has panicked or was cancelled: it may have done a part of its
-/// work.
+/// Awaiting the handle yields the task's result. If the task has panicked or was cancelled, it yields error
+/// 13, since the task may have done part of its work.
 ///
 /// ```
 /// # use maelstrom::{Context, Node, Result};
@@ -94,8 +95,8 @@ impl<T: 'static> Task<T> {
 }
 
 impl<T> Task<T> {
-    /// Ends the task at its current `.await`, unless it has ended. It runs no further, and its locals are dropped after the
-    /// current handler has returned or waits.
+    /// Cancels the task at its current `.await`, unless it has already ended. The task runs no further, and
+    /// its locals are dropped once the current handler has returned or is suspended.
     pub fn cancel(&self) {
         // What this does depends on how far the task is.
         self.runtime.mix("cancel");

@@ -26,7 +26,7 @@ const BASE64: &str = "base64";
 
 /// Binary data that is written as a string in Base64. A `Vec<u8>` is a list of numbers, which is almost three times as long.
 ///
-/// It dereferences to `[u8]`, and can have a [description](Self::described) for those who read a report.
+/// `Bytes` dereferences to `[u8]`, and can have a [description](Self::described), which reports show.
 ///
 /// ```
 /// use maelstrom::{Bytes, testing::{TestNode, json}};

@@ -9,8 +9,9 @@ use crate::base::{error::Error, limits::shortened};
 
 /// A message: sender, receiver and body.
 ///
-/// Handlers of a [`#[maelstrom::node]`](crate::node) get the fields instead. A [`Node`](crate::Node) without the macro
-/// receives each message as a [`RawMessage`], and tests read sent messages as `Message<Value>`.
+/// Handlers of a [`#[maelstrom::node]`](crate::node) don't use this type, since they get the message's fields
+/// as parameters. A [`Node`](crate::Node) without the macro receives each message as a [`RawMessage`], and
+/// tests read sent messages as `Message<Value>`.
 ///
 /// As JSON: `{"src": "c1", "dest": "n1", "body": {"type": "echo", "msg_id": 1, …}}`. Other keys of the envelope are
 /// ignored (Maelstrom adds an `id`).
@@ -32,7 +33,7 @@ pub struct Message<P> {
     pub src: NodeId,
     /// The receiver.
     pub dest: NodeId,
-    /// Ids and payload.
+    /// The message's ids and payload.
     pub body: Body<P>,
 }
 
@@ -58,9 +59,9 @@ impl<P> Message<P> {
     /// Returns the reply to this message: sender and receiver are swapped, and `in_reply_to` is this message's id.
     /// `msg_id` is the reply's own id.
     ///
-    /// This method is for [a loop of your own](Self::into_next_reply). The runtime does not call it, because a handler may reply
-    /// after its request's line is gone. The runtime keeps only the request's sender and id, and addresses the reply in the same way,
-    /// with two exceptions:
+    /// This method is for [a loop of your own](Self::into_next_reply). The runtime does not call it, because
+    /// a handler may reply after the input line that the request borrows from has been freed. The runtime
+    /// keeps only the request's sender and id, and addresses the reply in the same way, with two exceptions:
     ///
     /// - A handler's reply comes from the node's own name, even if the request had another `dest`.
     /// - The runtime sends no reply to a message that [expects](Self::expects_reply) none, such as a message without a `msg_id`.
@@ -86,8 +87,8 @@ impl<P> Message<P> {
     /// A node's generated payload enum also works in a loop of your own. It has a variant for each message and reply,
     /// tagged by `type` in snake case. Such a program has no timers or storage, and can't be simulated.
     ///
-    /// - To send a message that is no reply, build a [`Message`] whose [`Body`] has no `in_reply_to`. A name becomes a [`NodeId`] with
-    ///   `.into()`.
+    /// - To send a message that is not a reply, build a [`Message`] whose [`Body`] has no `in_reply_to`. A
+    ///   name becomes a [`NodeId`] with `.into()`.
     /// - Read a `Message` from one line, with `serde_json::from_str`. It can't be read from a stream or a `Value`.
     /// - A borrowed parameter or reply gives the enum a lifetime. Write `EchoPayload<'static>` where you store one.
     /// - A reply that borrows from the node, such as `&BTreeMap`, can be written but not read.
@@ -249,7 +250,7 @@ impl<P: Serialize> Serialize for Body<P> {
     }
 }
 
-/// Works with JSON text only, not with a `Value`, because the fields are borrowed from the text.
+/// Deserializes from JSON text only, not from a `Value`, because the fields are borrowed from the text.
 impl<'de, P: Deserialize<'de>> Deserialize<'de> for Message<P> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut raw = RawMessage::empty();

@@ -30,7 +30,7 @@ use super::{OwnedJson, to_json};
 /// Writes a map as a list of `[key, value]`, in the map's order.
 ///
 /// # Errors
-/// If it is no map, or a key or a value cannot be serialized.
+/// If the value is not a map, or a key or a value cannot be serialized.
 pub fn serialize<M: Serialize + ?Sized, S: Serializer>(map: &M, serializer: S) -> Result<S::Ok, S::Error> {
     map.serialize(MapAsList(serializer))
 }
@@ -38,7 +38,7 @@ pub fn serialize<M: Serialize + ?Sized, S: Serializer>(map: &M, serializer: S) -
 /// Reads a map from a list of `[key, value]`. It also reads an object, which is how the map was written without this encoding.
 ///
 /// # Errors
-/// If it is neither, or a key or a value has another type.
+/// If the input is neither a list nor an object, or a key or a value has the wrong type.
 pub fn deserialize<'de, M, K, V, D>(deserializer: D) -> Result<M, D::Error>
 where
     M: IntoIterator<Item = (K, V)> + FromIterator<(K, V)>,

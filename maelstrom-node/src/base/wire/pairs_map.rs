@@ -12,9 +12,9 @@ use super::pairs;
 /// A map that is written as a list of `[key, value]`, so that its keys can be tuples, structs or enums. The keys of a JSON
 /// object can only be strings.
 ///
-/// It dereferences to the map, and works wherever a value is serialized: in parameters, replies, errors, storage, services and
-/// deltas. A map within it needs a `Pairs` of its own. For a parameter or a field, [`with = maelstrom::pairs`](pairs) does the same
-/// without changing the type.
+/// It dereferences to the map, and works wherever a value is serialized: in parameters, replies, errors,
+/// storage, services and deltas. A nested map needs a `Pairs` of its own. For a parameter or a field,
+/// [`with = maelstrom::pairs`](pairs) does the same without changing the type.
 ///
 /// Without either, a map with such keys compiles, but fails with `key must be a string` once it has an entry.
 ///
@@ -46,7 +46,8 @@ use super::pairs;
 pub struct Pairs<M>(M);
 
 impl<M> Pairs<M> {
-    /// Wraps a map. For writing it, a reference is enough: `storage.put("cells", &Pairs::new(&cells))`.
+    /// Wraps a map. To serialize a map, wrapping a reference is enough:
+    /// `storage.put("cells", &Pairs::new(&cells))`.
     pub const fn new(map: M) -> Self {
         Self(map)
     }

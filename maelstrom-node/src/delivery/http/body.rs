@@ -47,6 +47,7 @@ impl fmt::Display for BadCall {
 
 /// Returns the JSON fields of a request's body, including `type`, without the surrounding braces. `json` is
 /// the HTTP body, which is an object or blank.
+#[doc(alias = "request_fields")]
 pub fn request_members(kind: &str, json: &[u8]) -> Result<String, BadCall> {
     if kind == "init" {
         return Err(BadCall::Init);

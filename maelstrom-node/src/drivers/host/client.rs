@@ -41,12 +41,15 @@ struct Unpark(Thread);
 impl<P: Protocol + ?Sized + 'static> HostClient<P> {
     /// Runs a function with the node's typed client: `client.call(async move |kv| kv.read(key).await)`.
     ///
-    /// The function runs on the node's thread, so it must not block. Its requests are ordinary [calls](crate::Call), with a
-    /// time-out of 1 s by default. A one-way message has no reply, so the result does not show that it was handled.
+    /// The function runs on the node's thread, so it must not block. Its requests are ordinary
+    /// [calls](crate::Call), with a timeout of 1 s by default. A one-way message has no reply, so the result
+    /// does not show that it was handled.
     ///
     /// Besides the function's own errors, the result can be
-    /// - error 11 if the node has stopped, or 4,096 calls of this function are unfinished. Then the function has not run;
-    /// - error 13 if the node ends meanwhile, or the function panics. Then its requests may have been served.
+    /// - error 11 if the node has stopped, or 4,096 calls of this function are unfinished. In that case the
+    ///   function has not run;
+    /// - error 13 if the node ends meanwhile, or the function panics. In that case its requests may have been
+    ///   served.
     ///
     /// The limit of 4,096 applies separately to each closure in your source code. So long polls that one closure makes can't block the
     /// writes that another closure makes.

@@ -17,7 +17,7 @@ use crate::base::{
 /// The limit of queued messages, and that of the queued or running calls of one function.
 const CAPACITY: usize = 4_096;
 
-/// Takes the messages of other nodes for a [`Host`](super::Host), from any thread.
+/// The queue through which any thread delivers the messages of other nodes to a [`Host`](super::Host).
 #[derive(Clone)]
 pub struct Inbox(Arc<Shared>);
 
@@ -59,8 +59,8 @@ impl Inbox {
     /// The node trusts the `src` of each line, so accept lines only from your own nodes.
     ///
     /// # Errors
-    /// Code 11 if the node has stopped, or more than 4,096 messages or 64 MiB would be queued. Nodes expect that messages
-    /// get lost, so a transport may ignore it.
+    /// Code 11 if the node has stopped, or more than 4,096 messages or 64 MiB would be queued. Nodes tolerate
+    /// lost messages, so a transport may ignore this error.
     pub fn deliver(&self, line: impl Into<Vec<u8>>) -> Result<()> {
         let line = line.into();
         let mut state = self.lock_open()?;

@@ -76,8 +76,8 @@ pub struct Host<N> {
 impl<N: Node> Host<N> {
     /// Recovers the node's storage, and runs its `#[init]`.
     ///
-    /// An `async` one may need messages from the [`inbox`](Self::inbox), so it goes on after this has returned. Requests
-    /// wait for it.
+    /// An `async` `#[init]` may need messages from the [`inbox`](Self::inbox), so it continues after this
+    /// function has returned. Requests wait until it completes.
     ///
     /// # Errors
     /// If `#[init]` fails at once, or the directory is in use, damaged, not writable, or belongs to another node. Code 12 if the
@@ -111,12 +111,13 @@ impl<N: Node> Host<N> {
         HostClient::new(self.inbox())
     }
 
-    /// Returns where your transport delivers the messages of other nodes.
+    /// Returns the inbox to which your transport delivers the messages of other nodes.
     pub fn inbox(&self) -> Inbox {
         self.thread.inbox.clone()
     }
 
-    /// Handles what is queued, runs `#[shutdown]`, and unlocks the directory. Pending handlers get one more second.
+    /// Stops the node: handles the queued input, runs `#[shutdown]`, and unlocks the directory. Pending
+    /// handlers get one more second.
     ///
     /// Before `#[shutdown]`, the node also handles its messages to itself. If these keep causing further messages, the node gives up after
     /// a second.

@@ -24,8 +24,9 @@ pub struct HostOptions {
 }
 
 impl HostOptions {
-    /// Returns the options of a node that is alone. Its storage is in the directory `data`, which is created if it does not
-    /// exist, in the same format as a program's `MAELSTROM_DATA`. The path is resolved once, when the host starts.
+    /// Returns the options of a node without peers. Its storage is in the directory `data`, which is created
+    /// if it does not exist, in the same format as a program's `MAELSTROM_DATA`. The path is resolved once,
+    /// when the host starts.
     pub fn new(id: impl Into<NodeId>, data: impl Into<PathBuf>) -> Self {
         let id = id.into();
         Self {
@@ -56,15 +57,16 @@ impl HostOptions {
         self
     }
 
-    /// Says that the node joins a running cluster, and so is no [founder](crate::Context::is_founder).
+    /// Declares that the node joins a running cluster, and so is not a [founder](crate::Context::is_founder).
     #[must_use]
     pub fn joins(mut self) -> Self {
         self.joins = true;
         self
     }
 
-    /// Sets the least time for which a member of a replicated service waits for a silent leader before it starts an election. The member
-    /// waits longer if it measures slow disks, links or handlers.
+    /// Sets the minimum election timeout: the time for which a member of a replicated service waits for a
+    /// silent leader before it starts an election. The member waits longer if it measures slow disks, links
+    /// or handlers.
     ///
     /// The default is 700 ms, and a shorter time counts as that. A node that is not replicated ignores this setting.
     #[must_use]

@@ -58,10 +58,11 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 
 /// Runs the node over standard input and output until the input ends.
 ///
-/// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of `println!` and of child
-/// processes. When stdout is closed by its reader, the process exits with status 1. When stderr is closed, the node goes on without a log.
-/// On Windows nothing is redirected, so a node must not print to stdout. If stdin is a terminal, the node says on stderr what input it
-/// expects.
+/// Only messages go to stdout. Log lines go to stderr, and once this function is called, so does any other
+/// output, such as that of `println!` and of child processes. When stdout is closed by its reader, the
+/// process exits with status 1. When stderr is closed, the node goes on without a log. On Windows nothing is
+/// redirected, so a node must not print to stdout. If stdin is a terminal, the node says on stderr what input
+/// it expects.
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::storage::Storage) is kept in that directory, which is
 /// created if it does not exist.
@@ -86,9 +87,10 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// - Printing to stdout before this function starts breaks the protocol. If a `println!` is the first write after
 ///   stderr was closed, that one call panics.
 ///
-/// Input is read in blocks of up to 64 KiB, and the output for a block is written together. A lone request is answered
-/// at once. A handler that blocks or exits the process therefore delays or loses the other replies of its block. A
-/// handler that computes or waits for more than 100 ms is logged once, when that happens for the second time.
+/// Input is read in blocks of up to 64 KiB, and the output for a block is written together. A lone request is
+/// answered at once. A handler that blocks or exits the process therefore delays or loses the other replies
+/// of its block. A handler that computes or waits for more than 100 ms causes one warning in the log, the
+/// second time that it does so.
 ///
 /// Under `maelstrom-host import`, this function only starts the node on the imported data, drops its output, and exits.
 ///

@@ -36,8 +36,8 @@ use crate::gossip::{
 
 const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of its node";
 
-/// A field of a node that converges with the same field of the other nodes. The node declares it as
-/// `#[maelstrom::node(gossip(field))]`.
+/// A field that holds a CRDT and is replicated by gossip, so that it converges with the same field of the
+/// other nodes. The node declares it as `#[maelstrom::node(gossip(field))]`.
 ///
 /// It dereferences to the state. Changes go through [`edit`](Self::edit), or a shorthand such as `insert`, and reach all replicas.
 ///
@@ -83,23 +83,26 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// - add a `Gossip` field, a field of a `Merge` struct, an enum variant, or an optional field of a value;
 /// - rename a `Gossip` field with `rename = "old"`, or a field of a `Merge` struct with `#[merge(rename = "old")]`.
 ///
-/// With `durable`, a start is refused if it lacks a field of a `Merge` struct that has stored changes, and also adds a field or raises a
-/// `version`. That catches a forgotten `rename`. So drop such a field in a release that adds nothing.
+/// With `durable`, the node refuses to start if a field of a `Merge` struct has stored changes but is missing
+/// from the program, and the program also adds a field or raises a `version`. That catches a forgotten
+/// `rename`. So remove such a field in a release that adds nothing.
 ///
 /// Old nodes don't see the new fields of a value. They do not see a change that uses a new variant, and keep the previous value. When
 /// they remove a key from a map, that also removes the data under the key that they cannot read. Changing the type of a value is never
 /// compatible.
 ///
-/// **An old node can't overwrite a value with a field that it does not know,** unless that field has its default. Nor can it
-/// overwrite a variant that it reads through `#[serde(other)]`. Setting such a
-/// [`Register`](crate::gossip::Register) panics, names the field, and changes nothing. To let old nodes go on writing, give a new field a
-/// `Register` of its own in a `Merge` struct. A write that a node has not received, or can't read at all, is concurrent with its own, so the
-/// later one wins.
+/// **An old node can't overwrite a value with a field that it does not know,** unless that field has its
+/// default. Nor can it overwrite a variant that it reads through `#[serde(other)]`. Setting such a
+/// [`Register`](crate::gossip::Register) panics, names the field, and changes nothing. To let old nodes go on
+/// writing, give a new field a `Register` of its own in a `Merge` struct. A write that a node has not
+/// received, or can't read at all, counts as concurrent with the node's own write, so the later of the two
+/// wins.
 ///
-/// The same holds for a field that a new program has dropped. Keep it as an `Option`, and write `None`. Only a start that raises the node's
-/// `version` may overwrite such values.
+/// The same rule applies to a field that a new program has removed. Keep that field as an `Option`, and write
+/// `None`. Only a migration, which is a start that raises the node's `version`, may overwrite such values.
 ///
 /// Do not leave a busy cluster half upgraded, because old nodes keep each unreadable change until its key is removed.
+#[doc(alias = "CRDT", alias = "anti-entropy")]
 // `Merge` is required only where it is used. Here, it would repeat the error for a wrong `T` at each use of the field.
 pub struct Gossip<T> {
     /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
@@ -161,7 +164,7 @@ impl<T: 'static> Gossip<T> {
         Edit::new(Whole { gossiper: part.borrow_mut(), ctx: part.ctx(), state: PhantomData })
     }
 
-    /// Makes these nodes the peers of this one, also after a restart with storage.
+    /// Sets the peers of this node. If the node has storage, they are kept across restarts.
     ///
     /// # Panics
     /// Unless the field has the option `peers = Peers::Topology`, and as [`edit`](Self::edit) does.
@@ -175,9 +178,10 @@ impl<T: 'static> Gossip<T> {
 
     /// Waits until `count` replicas, this one included, have every change that this replica has now. With `durable`, they have stored it.
     ///
-    /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas that
-    /// this node reaches directly count. From the first call on, the node keeps links to twice as many replicas as it needs, whatever the
-    /// option `peers` says. These links carry changes only while a handler waits, and such changes do not wait for the `interval`.
+    /// The future borrows nothing. It waits as long as too few replicas answer, so add a timeout with
+    /// [`Context::within`]. Only replicas that this node reaches directly count. From the first call on, the
+    /// node keeps links to twice as many replicas as it needs, whatever the option `peers` says. These links
+    /// carry changes only while a handler waits, and such changes do not wait for the `interval`.
     ///
     /// # Errors
     /// Error 13 if there are fewer members than `count`, once this replica has caught up. The changes are not undone.
@@ -196,10 +200,12 @@ impl<T: 'static> Gossip<T> {
         async move { done.await.expect(OUTLIVES_TASKS) }
     }
 
-    /// Returns whether this replica has got, since its start, the states of all members that it can reach.
+    /// Returns whether this replica has received, since its start, the states of all members that it can
+    /// reach.
     ///
-    /// Unreachable members are not waited for, but at least one member has to answer. A node that knows no other node waits four times the
-    /// option `timeout`, in case other nodes know it and get in touch. Once it is true, it stays so.
+    /// Unreachable members are not waited for, but at least one member has to answer. A node that knows no
+    /// other node waits four times the option `timeout`, in case other nodes know it and get in touch. Once
+    /// this method has returned true, it keeps returning true.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
@@ -220,20 +226,23 @@ impl<T: 'static> Gossip<T> {
         async move { done.await.expect(OUTLIVES_TASKS).expect("catching up does not fail") }
     }
 
-    /// Returns the members that this replica knows no working path to. With `Peers::All` and `Peers::Topology`, these are its own
-    /// peers to which the link does not work. A link to a peer that answers, but keeps restarting or missing changes, does not work.
+    /// Returns the members to which this replica knows no working path. With `Peers::All` and
+    /// `Peers::Topology`, these are its own peers whose links are broken. A link also counts as broken if the
+    /// peer answers, but keeps restarting or missing changes.
     ///
     /// An idle cluster sends nothing, and so detects no failure. A node is reported about 2.5 times the option `timeout` after the first
     /// change that it misses.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
+    #[doc(alias = "unreachable_peers", alias = "suspected_peers")]
     #[track_caller]
     pub fn away_peers(&self) -> Vec<NodeId> {
         self.part().borrow().away_peers()
     }
 
-    /// Tells all replicas that a node has left for good, so that they stop looking for it, also after a restart.
+    /// Tells all replicas that a node has left permanently, so that they stop probing it, also after a
+    /// restart.
     ///
     /// That node's changes stay in the state. If it was only cut off, it becomes a member again with its next change or restart, and gets
     /// no changes until then. It may have forgotten this node too. So this node still sends it a greeting after each start and each change,
@@ -241,6 +250,7 @@ impl<T: 'static> Gossip<T> {
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
+    #[doc(alias = "remove_peer", alias = "decommission")]
     #[track_caller]
     pub fn forget_peer(&mut self, node: impl Into<NodeId>) {
         let part = self.part();
@@ -354,7 +364,8 @@ impl<T: 'static> Deref for Gossip<T> {
     }
 }
 
-/// Formats the state. The flag `-` adds a hash of what the protocol remembers, by which the model checker tells states apart.
+/// Formats the state. The flag `-` adds a hash of the protocol's own state, by which the model checker
+/// distinguishes states.
 impl<T: fmt::Debug + 'static> fmt::Debug for Gossip<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let state: &T = self;
@@ -367,7 +378,7 @@ impl<T: fmt::Debug + 'static> fmt::Debug for Gossip<T> {
     }
 }
 
-/// Hashes the state, and what the protocol remembers.
+/// Hashes the state, together with the gossip protocol's own state.
 impl<T: Hash + 'static> Hash for Gossip<T> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         T::hash(self, hasher);

@@ -4,9 +4,10 @@ use std::{any::type_name, fmt, time::Duration};
 
 use crate::gossip::{Merge, Replica};
 
-/// An editor of a mergeable value: a whole state, a field of a struct, or an entry of a map.
+/// An editor of a CRDT value: a whole state, a field of a struct, or an entry of a map.
 ///
-/// Each built-in type adds its own methods, such as `insert` and `add`. All of them make a delta, and [`apply`](Self::apply) it.
+/// Each built-in type adds its own methods, such as `insert` and `add`. Each of them creates a delta, and
+/// passes it to [`apply`](Self::apply).
 pub struct Edit<'e, T: Merge>(Box<dyn Place<T> + 'e>);
 
 /// Where a value is, and where its deltas go.
@@ -44,12 +45,13 @@ impl<'e, T: Merge> Edit<'e, T> {
         Self(Box::new(place))
     }
 
-    /// Returns the value. An entry of a map may have none yet.
+    /// Returns the value, or `None` for an entry of a map that has no value yet.
     pub fn get(&self) -> Option<&T> {
         self.0.get()
     }
 
-    /// Merges a delta, here at once and at the other replicas later. Returns whether the state has changed.
+    /// Merges a delta into this replica at once, and into the other replicas later. Returns whether the state
+    /// has changed.
     pub fn apply(&mut self, delta: T::Delta) -> bool {
         self.0.apply(delta)
     }

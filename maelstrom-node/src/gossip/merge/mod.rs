@@ -14,14 +14,15 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::gossip::types::nesting::Nesting;
 
-/// State that replicas change independently, and that is equal once they have merged the same deltas.
+/// A conflict-free replicated data type (CRDT): state that replicas change independently, and that is equal
+/// on all replicas once they have merged the same deltas.
 ///
 /// The empty state is `default()`. [`check_laws`](crate::gossip::check_laws) tests each [`Law`](crate::gossip::Law) that an implementation has to
 /// obey. The main ones are:
 ///
-/// - Neither the order of deltas matters, nor how often one is merged.
-/// - [`merge`](Self::merge) tells whether the state has changed. Only then gossip passes the delta on.
-/// - The [`deltas`](Self::deltas) of a state rebuild it, whichever deltas it has merged.
+/// - Deltas can be merged in any order, and any number of times, with the same result.
+/// - [`merge`](Self::merge) returns whether the state has changed. Gossip forwards the delta only if it has.
+/// - Merging the [`deltas`](Self::deltas) of any state into an empty state rebuilds it.
 ///
 /// This is a delta-state CRDT (Almeida, Shoker and Baquero, 2018) whose deltas are its join decomposition (Enes, Almeida, Baquero
 /// and Leitão, 2019).
@@ -62,9 +63,12 @@ use crate::gossip::types::nesting::Nesting;
 ///
 /// # Copies of the content
 ///
-/// The built-in types serialize as their content, without their history. What is deserialized from that, such as a reply, is a copy for
-/// reading. It is no replica, and need not be `==` to one. Merging it can't count anything twice: a copy of a counter, or of a set or a map
-/// with removal, has no deltas, and a copy of a register loses against every real write. To store a replica, make its field `durable`.
+/// The built-in types serialize as their content, without their history. A value that is deserialized from
+/// that form, as in a reply, is a copy that is meant only for reading. It is not a replica, and need not be
+/// `==` to one. Merging such a copy can't count anything twice: a copy of a counter, or of a set or a map
+/// with removal, has no deltas, and a copy of a register loses against every real write. To store a replica,
+/// make its field `durable`.
+#[doc(alias = "CRDT", alias = "semilattice")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` can't be merged",
     label = "does not implement `maelstrom::gossip::Merge`",
@@ -88,6 +92,7 @@ pub trait Merge: Default + 'static {
     /// Adds information for `on_change` to a delta, such as the keys that the delta removes from this state. It is called just before the
     /// merge.
     ///
-    /// What it adds is never serialized, and has no effect on a merge. A type that contains mergeable values passes the call on.
+    /// What it adds is never serialized, and has no effect on a merge. A type that contains other CRDTs
+    /// passes the call on.
     fn annotate(&self, _delta: &mut Self::Delta) {}
 }

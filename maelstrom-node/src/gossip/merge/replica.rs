@@ -9,10 +9,12 @@ use std::fmt;
 use maelstrom::NodeId;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// One incarnation of one node, from its start to its crash.
+/// One incarnation of a node, from one of its starts to the next crash or shutdown.
 ///
-/// A node that restarts is a new replica. So its new changes can't be confused with its old changes, which the other nodes still have, even
-/// if it has stored nothing. A `durable` node is no exception, because it can't tell its disk from an old copy.
+/// A node that restarts is a new replica. So its new changes can't be confused with its old changes, which
+/// the other nodes still have, even if it has stored nothing. A `durable` node is no exception, because it
+/// can't know whether its disk was restored from an old copy.
+#[doc(alias = "actor id")]
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Replica {
     node: NodeId,
@@ -20,12 +22,12 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// Returns a replica of a node. `incarnation` differs from that of all its other replicas.
+    /// Returns a replica of a node. `incarnation` must differ from that of every other replica of this node.
     pub fn new(node: impl Into<NodeId>, incarnation: u64) -> Self {
         Self { node: node.into(), incarnation }
     }
 
-    /// Returns its node.
+    /// Returns the name of the replica's node.
     pub fn node(&self) -> &NodeId {
         &self.node
     }
@@ -40,7 +42,7 @@ impl Replica {
     }
 }
 
-/// Formats it as `n1#7`.
+/// Formats the replica as `n1#7`.
 impl fmt::Debug for Replica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}#{}", self.node, self.incarnation)

@@ -2,30 +2,32 @@
 
 use std::collections::VecDeque;
 
-/// Who talks to whom: the option `peers` of a gossiping field.
+/// The gossip topology, which decides which nodes exchange messages: the option `peers` of a gossiped field.
 ///
-/// A hub, a tree and random peers *heal*: while a link is broken or a node is down, changes take any other path.
+/// The hub, tree and random topologies route around failures: while a link is broken or a node is down,
+/// changes take any other path.
 ///
 /// In a tree, a change takes up to twice as many hops as the tree is deep. With random peers it takes about log n hops.
 ///
 /// `Topology` uses only the links that you give it, and both ends of a link should name each other. To follow
 /// Maelstrom's topology, call `self.seen.set_peers(&topology[ctx.id()])` in the handler of `topology`. The peers are
 /// stored, because a restarted node does not get that message again.
+#[doc(alias = "gossip topology")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Peers {
-    /// Every node to every other. A change takes one hop, and n² messages.
+    /// A full mesh: every node is linked to every other. A change takes one hop, and n² messages.
     All,
-    /// Every node to the first one. A change takes two hops, and n messages.
+    /// A star: every node is linked to the first one. A change takes two hops, and n messages.
     Hub,
-    /// Made by [`tree`](Self::tree).
+    /// A tree, made by [`tree`](Self::tree).
     #[non_exhaustive]
     Tree(usize),
-    /// Made by [`random`](Self::random).
+    /// A random graph, made by [`random`](Self::random).
     #[non_exhaustive]
     Random(usize),
-    /// Every node to those given to [`set_peers`](crate::gossip::Gossip::set_peers), and until then to all. Changes use only
-    /// these links.
+    /// Each node is linked to the nodes passed to [`set_peers`](crate::gossip::Gossip::set_peers), and to all
+    /// nodes until that call. Changes use only these links.
     Topology,
 }
 
@@ -39,12 +41,14 @@ impl Peers {
         Self::Tree(children)
     }
 
-    /// Every node to about this many others. They are drawn once, in the same way at all nodes, and connect the cluster.
+    /// A random graph in which every node is linked to about this many others. All nodes derive the same
+    /// fixed graph, which is connected.
     pub const fn random(peers: usize) -> Self {
         Self::Random(peers)
     }
 
-    /// Whether the loss of a node can cut others off, and they know its neighbours.
+    /// Whether this topology routes around failures: the loss of a node can cut others off, and they know its
+    /// neighbours.
     pub(crate) fn heals(self) -> bool {
         !matches!(self, Self::All | Self::Topology)
     }

@@ -8,17 +8,20 @@ use serde_json::Number;
 use super::nesting::{self, Claim, Effect, Nested, Nesting};
 use crate::gossip::{Edit, Gossip, Merge, Replica};
 
-/// A counter that goes up and down. It serializes as its value.
+/// A counter CRDT that can be incremented and decremented, like a PN-counter. It serializes as its value.
 ///
-/// It keeps a share for each [`Replica`] that has changed it.
+/// The counter keeps a separate sum for each [`Replica`] that has changed it.
+#[doc(alias = "PNCounter")]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Counter {
     shares: BTreeMap<Replica, Share>,
 }
 
-/// A counter that only goes up. It serializes as its value.
+/// A grow-only counter (G-counter). It serializes as its value.
 ///
-/// It keeps a share for each [`Replica`] that has changed it. A share and the value stop at `u64::MAX`.
+/// The counter keeps a separate sum for each [`Replica`] that has changed it. These sums and the value
+/// saturate at `u64::MAX`.
+#[doc(alias = "GCounter")]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct GrowCounter {
     shares: BTreeMap<Replica, u64>,
@@ -32,7 +35,8 @@ struct Share {
 }
 
 impl Counter {
-    /// Returns the sum of all changes that this replica knows. It stops at the limits of `i64`, unlike the serialized value.
+    /// Returns the sum of all changes that this replica has seen. The result saturates at the limits of
+    /// `i64`, unlike the serialized value.
     pub fn value(&self) -> i64 {
         let sum = self.sum();
         i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })

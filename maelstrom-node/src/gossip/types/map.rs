@@ -11,7 +11,8 @@ use super::{
 };
 use crate::gossip::{Edit, Gossip, Merge};
 
-/// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
+/// A grow-only map, whose values are merged key by key. A delta is a key and a delta of its value. A key
+/// appears with the first change of its value.
 impl<K, V> Merge for BTreeMap<K, V>
 where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,

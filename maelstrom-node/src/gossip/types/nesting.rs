@@ -17,8 +17,8 @@ pub(crate) type Path = Vec<String>;
 
 /// The structure of a value, as a map with removal needs to know it: the type of [`Merge::NESTING`].
 ///
-/// It finds the fields, keys and elements of the built-in types and of derived structs. The deltas of any other type are kept and removed
-/// whole.
+/// The structure covers the fields, keys and elements of the built-in types and of derived structs. The
+/// deltas of any other type are kept and removed whole.
 pub struct Nesting<T: Merge> {
     effect: fn(&T::Delta) -> Effect,
     show: fn(&mut T, T::Delta, i128) -> bool,

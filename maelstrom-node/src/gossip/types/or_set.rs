@@ -19,13 +19,15 @@ use super::{
 };
 use crate::gossip::{Edit, Gossip, Merge};
 
-/// A set with removal: an observed-remove set. It serializes as the list of its elements.
+/// An observed-remove set (OR-set): a set CRDT whose elements can be removed. It serializes as the list of
+/// its elements.
 ///
 /// A removal undoes the insertions that its replica has seen. So **an insertion wins over a concurrent removal**, also if the element was
 /// there already.
 ///
 /// Removed elements are not kept. The set only remembers which insertions it has seen, as ranges of sequence
 /// numbers: about one range for each replica and each remaining element. `==` compares these ranges too.
+#[doc(alias = "ORSWOT", alias = "observed-remove set")]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrSet<T> {
     elements: BTreeMap<T, BTreeSet<Dot>>,
@@ -48,7 +50,7 @@ pub struct OrSetDelta<T> {
 }
 
 impl<T> OrSet<T> {
-    /// Returns whether it has an element.
+    /// Returns whether the set contains an element.
     pub fn contains<Q: Ord + ?Sized>(&self, element: &Q) -> bool
     where
         T: Ord + Borrow<Q>,
@@ -74,7 +76,7 @@ impl<T> OrSet<T> {
         self.elements.len()
     }
 
-    /// Returns whether it has no elements.
+    /// Returns whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.elements.is_empty()
     }
@@ -293,12 +295,13 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for OrSet<T> {
 }
 
 impl<T> OrSetDelta<T> {
-    /// Returns the element that it inserts.
+    /// Returns the element that this delta inserts.
     pub fn inserted(&self) -> Option<&T> {
         self.inserted.as_ref().map(|(element, _)| element)
     }
 
-    /// Returns the elements that this delta has removed at this replica. Only a delta that `on_change` has received knows them.
+    /// Returns the elements that this delta has removed at this replica. They are known only in a delta that
+    /// is passed to `on_change`.
     pub fn removed(&self) -> impl Iterator<Item = &T> {
         self.removed_elements.iter()
     }

@@ -7,16 +7,19 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwn
 
 use crate::gossip::{Edit, Gossip, Merge, Replica, merge::json::unordered_text};
 
-/// A value whose last write wins. It serializes as that value, or as `null`.
+/// A last-write-wins (LWW) register. It serializes as its value, or as `null` before the first write.
 ///
 /// A write wins over all writes that its replica has seen in this register, even if its clock is behind. Among concurrent writes the wall
 /// clocks decide, and then the replicas' names.
+#[doc(alias = "LWWRegister", alias = "last-write-wins")]
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Register<T>(Option<(Stamp, T)>);
 
-/// The place of a write in the order of all writes, from [`Edit::stamp_after`].
+/// The timestamp of a write, which gives all writes a total order. Made by [`Edit::stamp_after`].
 ///
-/// It is a reading of a hybrid logical clock (Kulkarni and others, 2014) whose logical part counts on in microseconds.
+/// A stamp is a reading of a hybrid logical clock (Kulkarni and others, 2014), whose logical part is counted
+/// in further microseconds.
+#[doc(alias = "HLC", alias = "hybrid logical clock")]
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
     unix_micros: u64,
@@ -106,10 +109,11 @@ where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
     T: PartialEq + Clone + Serialize + DeserializeOwned + 'static,
 {
-    /// Writes several registers with one stamp, so that all of them order two such calls in the same way. Returns that stamp.
+    /// Writes several registers with one stamp, and returns that stamp. So if two such calls conflict, the
+    /// same call wins in all registers that both write.
     ///
-    /// It is later than the stamps of these registers, and than those in `after`, such as the stamps of what a transaction has read. Of
-    /// several values for a key, the last one counts.
+    /// The stamp is later than the current stamps of these registers, and than the stamps in `after`, such as
+    /// those of the values that a transaction has read. If a key has several values, the last one counts.
     pub fn set_all(
         &mut self,
         writes: impl IntoIterator<Item = (K, T)>,
@@ -163,18 +167,19 @@ impl<T: Merge> Edit<'_, T> {
 }
 
 impl Stamp {
-    /// Returns its time since the Unix epoch. It is ahead of the writer's clock if that had seen a later stamp.
+    /// Returns the stamp's time since the Unix epoch. It is ahead of the writer's clock if the writer had
+    /// seen a later stamp.
     pub fn unix_time(&self) -> Duration {
         Duration::from_micros(self.unix_micros)
     }
 
-    /// Returns the writer.
+    /// Returns the replica that made the write.
     pub fn replica(&self) -> &Replica {
         &self.replica
     }
 }
 
-/// Formats it as `1500@n1#7`, in microseconds.
+/// Formats the stamp as `1500@n1#7`, with the time in microseconds.
 impl fmt::Debug for Stamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{:?}", self.unix_micros, self.replica)

@@ -7,7 +7,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::nesting::{self, Claim, Effect, Nested, Nesting, Path};
 use crate::gossip::{Edit, Gossip, Merge};
 
-/// A set that only grows. A delta is an element.
+/// A grow-only set (G-set). A delta is one element.
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {
     type Delta = T;
 

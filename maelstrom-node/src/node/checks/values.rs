@@ -9,8 +9,9 @@ thread_local! {
 /// Returns `holds`. Call it within an `#[invariant]` or a test's property. If `holds` is false and that check fails, the failure's message
 /// shows the `values`.
 ///
-/// It does not affect whether a test passes. If a check calls it several times, the values of the last false condition are shown. The
-/// values are formatted only for a false condition. For a sentence, pass `format_args!(…)`.
+/// This function does not affect whether a test passes. If a check calls it several times, the values of the
+/// last false condition are shown. The values are formatted only for a false condition. To show a sentence,
+/// pass `format_args!(…)`.
 #[must_use = "the invariant or the property has to return it"]
 pub fn with_values(holds: bool, values: impl fmt::Debug) -> bool {
     if !holds {

@@ -31,9 +31,9 @@ use crate::{
 
 /// A request that is sent when it is awaited, and returns its reply as a `T`, or an [`Error`].
 ///
-/// An error reply is an `Err` with its code, text and further fields. No reply within the [`timeout`](Self::timeout) is
-/// an error with code 0: the request may have been served. A dropped call is cancelled; late and duplicate replies are
-/// ignored.
+/// An error reply becomes an `Err` with its code, text and extra fields. If no reply arrives within the
+/// [`timeout`](Self::timeout), the result is an error with code 0, and the request may have been served. A
+/// dropped call is cancelled; late and duplicate replies are ignored.
 ///
 /// To send it without waiting, use [`on_reply`](Self::on_reply), or [`send_detached`](crate::send_detached) if you don't need the reply. A
 /// call that is dropped before it was sent is logged, once for each message type.
@@ -108,10 +108,11 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.set_timeout(time))
     }
 
-    /// Retries up to this many times if there is no reply in time, or error 11 (temporarily unavailable).
+    /// Retries up to this many times after a timeout or after error 11 (temporarily unavailable).
     ///
-    /// A request without a reply may have been served, so a definite error after such an attempt becomes error 0, unless
-    /// the call is [`read_only`](Self::read_only). If the request must not run twice, add [`at_most_once`](Self::at_most_once).
+    /// A request that has timed out may have been served. So if a later attempt gets a definite error, the
+    /// call returns error 0 instead, unless it is [`read_only`](Self::read_only). If the request must not run
+    /// twice, add [`at_most_once`](Self::at_most_once).
     pub fn retries(self, times: u32) -> Self {
         self.with(|request| request.set_retries(times))
     }
@@ -119,8 +120,8 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     /// Gives all attempts one new *idempotency key*, so that the request takes effect at most once, however many
     /// [`retries`](Self::retries) it needs.
     ///
-    /// The node stores its reply together with what the handler has stored, and a retry gets that reply. That includes typed errors and the
-    /// error of a panic. Handlers need no code for this.
+    /// The receiver stores its reply atomically with the handler's writes, and a retry gets that reply. That
+    /// includes typed errors and the error of a panic. Handlers need no code for this.
     ///
     #[doc = include_str!("../../../docs/at_most_once.md")]
     pub fn at_most_once(self) -> Self {
@@ -130,7 +131,8 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
     /// Like [`at_most_once`](Self::at_most_once), with a key of your own, such as the id of an order. Other calls can then repeat
     /// the request, also after their caller has restarted.
     ///
-    /// A key has 1 to 255 bytes, and all callers of a node share its keys. The same key with another request is error 12.
+    /// A key has 1 to 255 bytes, and all callers of a node share one key space. Reusing a key for a different
+    /// request returns error 12.
     ///
     /// To repeat a request in a new call, do so while the receiver still keeps the key: **for two minutes, or for its
     /// [`idempotency_ttl`](Self::at_most_once).** A new call knows nothing of the earlier ones. So if it fails with `node-not-found (1)`,
@@ -139,7 +141,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.key = Some(Key::Given(key.to_string().into())))
     }
 
-    /// Sets the pauses between attempts.
+    /// Sets the backoff: the pauses between attempts.
     pub fn backoff(self, backoff: Backoff) -> Self {
         self.with(|request| request.backoff = backoff)
     }
@@ -152,7 +154,7 @@ impl<T: ?Sized, S, E> Call<T, S, E> {
         self.with(|request| request.is_read_only = true)
     }
 
-    /// Limits the time of all attempts together, pauses included.
+    /// Sets an overall deadline: the maximum total time of all attempts, including the pauses between them.
     pub fn deadline(self, time: Duration) -> Self {
         self.with(|request| request.deadline = Some(time))
     }

@@ -53,7 +53,7 @@ const DETAIL: &str = "detail";
 pub enum CallError<E> {
     /// The error that the handler returned.
     Handler(E),
-    /// Any other error: a time-out, a panic, or an error reply that has no `E`.
+    /// Any other error: a timeout, a panic, or an error reply that has no `E`.
     Other(Error),
 }
 

@@ -31,8 +31,8 @@ use crate::{
 /// all of them when a [`quorum`](Self::quorum), [`all`](Self::all), or the first of the
 /// [`replies`](Self::replies) is awaited, or by [`on_reply`](Self::on_reply) or [`send_detached`](crate::send_detached).
 ///
-/// It has the options of a [`Call`](crate::Call), and each node has its own time-out and retries. A node that is listed twice is
-/// asked and counted once.
+/// It has the same options as a [`Call`](crate::Call), and the timeout and the retries apply to each node
+/// separately. A node that is listed twice is asked and counted once.
 ///
 /// ```
 /// use std::time::Duration;
@@ -118,13 +118,13 @@ impl<T: ?Sized, S, E> Calls<T, S, E> {
         self
     }
 
-    /// Sets the pauses between attempts.
+    /// Sets the backoff: the pauses between attempts.
     pub fn backoff(mut self, backoff: Backoff) -> Self {
         self.request.backoff = backoff;
         self
     }
 
-    /// Limits the time of all attempts together, pauses included.
+    /// Sets an overall deadline: the maximum total time of all attempts, including the pauses between them.
     pub fn deadline(mut self, time: Duration) -> Self {
         self.request.deadline = Some(time);
         self
@@ -161,9 +161,10 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
     /// Returns the first `size` values in the order of their arrival, and cancels the remaining calls.
     ///
     /// # Errors
-    /// As soon as too many calls have failed: the last error, with the number of values so far. If any node
-    /// may have served the request, a definite error becomes error 13, unless the request is
-    /// [`read_only`](Self::read_only). With fewer than `size` nodes, nothing is sent, and the error is 14.
+    /// Fails as soon as so many calls have failed that the quorum can't be reached. The error is that of the
+    /// last call, with the number of values so far. If any node may have served the request, a definite error
+    /// becomes error 13, unless the request is [`read_only`](Self::read_only). With fewer than `size` nodes,
+    /// nothing is sent, and the error is 14.
     pub async fn quorum(self, size: usize) -> Result<Vec<(NodeId, T)>> {
         self.quorum_where(size, |_| true).await
     }
@@ -241,7 +242,7 @@ impl<T, S: Shape<T> + Unpin, E> Calls<T, S, E> {
 }
 
 impl<T, S: Shape<T> + Unpin, E: From<Error>> Replies<T, S, E> {
-    /// Waits for the next reply or time-out. Returns `None` once the results of all nodes have been returned.
+    /// Waits for the next reply or timeout. Returns `None` once the results of all nodes have been returned.
     pub async fn next(&mut self) -> Option<(NodeId, Result<T, E>)> {
         StreamExt::next(self).await
     }

@@ -16,7 +16,8 @@ use crate::{
 /// The call goes on in the background, with its timeout and retries, until it ends or the node stops. Its value is discarded, and its
 /// error is logged. An [`atomic`](crate::annotations::block::node::atomic) handler that is undone sends nothing.
 ///
-/// Its retries do not survive a restart or a failover. The client of a deployed service has no log, so await its calls instead.
+/// The call's retries do not survive a restart or a failover. The client of a deployed service has no log in
+/// which an error could appear, so await its calls instead.
 ///
 /// ```
 /// use maelstrom::{Context, testing::{TestNode, json}};

@@ -7,7 +7,8 @@ use rand::Rng;
 use super::{Call, request::Key};
 use crate::shared_state::Backoff;
 
-/// How long a call waits, and how often it tries.
+/// The timeout and retry options of a call.
+#[doc(alias = "CallOptions", alias = "RetryPolicy")]
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Patience {

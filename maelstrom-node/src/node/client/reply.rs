@@ -1,4 +1,4 @@
-//! The shapes of replies, by which a [`Call`](crate::Call) reads its value.
+//! The shapes of replies, which tell a [`Call`](crate::Call) which fields of the reply hold its value.
 
 use serde::de::DeserializeOwned;
 
@@ -59,8 +59,8 @@ pub(crate) enum Expected<S> {
 }
 
 impl<S> Expected<S> {
-    /// Returns the result of a call to the node `from`. A reply that can't be read is also logged, since callers often
-    /// treat all errors like a time-out.
+    /// Returns the result of a call to the node `from`. A reply that can't be read is also logged, since
+    /// callers often treat all errors like a timeout.
     pub(super) fn result<T, E: From<Error>>(
         &self,
         runtime: &Runtime,

@@ -331,7 +331,7 @@ impl Request {
         let payload = match &self.payload {
             Ok(payload) => payload,
             Err(error) => {
-                // Callers often treat all errors like a time-out.
+                // Callers often treat all errors like a timeout.
                 let cause = error.text().to_owned();
                 runtime.report_dropped(Dropped::UnserializableRequest { to: to.clone(), cause });
                 return Err(error.clone().context(format_args!("serializing a request to {to}")));

@@ -19,7 +19,7 @@ use crate::{
     shared_state::{Backoff, Runtime},
 };
 
-/// The default time-out of an update, with all its attempts.
+/// The default timeout of an update, with all its attempts.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The average pause after the first conflict. It doubles with each further one.
 const MIN_CONFLICT_PAUSE: Duration = Duration::from_millis(5);
@@ -71,8 +71,8 @@ impl KeyValue {
         }
     }
 
-    /// Sets the time-out of each attempt of an operation, by default 1 s, and of an [`update`](Self::update) as a
-    /// whole, by default 3 s.
+    /// Sets the timeout of each attempt of an operation, by default 1 s, and of an [`update`](Self::update)
+    /// as a whole, by default 3 s.
     #[must_use]
     pub fn timeout(mut self, time: Duration) -> Self {
         self.timeout = Some(time);
@@ -123,8 +123,8 @@ impl KeyValue {
         self.call("write", &[("key", to_json(&key)), ("value", to_json(&value))], "write_ok", Empty)
     }
 
-    /// Changes the value of a key from `from` to `to`. Returns error 22 if it has another value, and error 20 if the
-    /// key does not exist.
+    /// Compare-and-set: changes the value of a key from `from` to `to`. Returns error 22 if the key has
+    /// another value, and error 20 if it does not exist.
     ///
     /// The store compares JSON. A value that was read and is serialized again may differ from it: a `HashSet` has another order, and
     /// a struct may have gained a field. Use [`update`](Self::update), or read a `serde_json::Value` and pass that as `from`.
@@ -150,8 +150,9 @@ impl KeyValue {
         self.call("cas", &fields, "cas_ok", Empty)
     }
 
-    /// Reads a key, or takes `default`, changes the value with `change`, and writes it with a `cas`. Starts again if
-    /// another client has changed the key in the meantime. Returns the new value.
+    /// Read-modify-write with optimistic concurrency: reads a key, or takes `default` if it does not exist,
+    /// changes the value with `change`, and writes it with a `cas`. Starts again if another client has
+    /// changed the key in the meantime. Returns the new value.
     ///
     /// The `cas` compares with the exact JSON that was read, so it works even if a `V` would be serialized differently.
     ///
@@ -163,8 +164,8 @@ impl KeyValue {
     /// ```
     ///
     /// # Errors
-    /// Error 0 if the update does not succeed in time. The last write may have succeeded, so repeat only an update that may
-    /// happen twice.
+    /// Error 0 if the update does not succeed in time. The last write may have succeeded, so repeat an update
+    /// only if applying it twice is harmless.
     pub fn update<V, K, F>(
         &self,
         key: K,

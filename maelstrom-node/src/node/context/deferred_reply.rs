@@ -16,7 +16,7 @@ use crate::{
 
 const USED_AGAIN: &str = "a `Later` was awaited or returned after it had yielded its result";
 
-/// What a handler returns in place of a value that it does not know yet. Made by
+/// A deferred reply, which a handler returns in place of a value that it does not know yet. Made by
 /// [`Context::later`](crate::Context::later).
 ///
 /// ```
@@ -85,10 +85,12 @@ const USED_AGAIN: &str = "a `Later` was awaited or returned after it had yielded
 /// # node.request(json!({"type": "commit", "index": 7})).unwrap();
 /// # assert_eq!(node.reply(order).unwrap().unwrap()["receipt"], "order-7");
 /// ```
+#[doc(alias = "deferred reply")]
 #[must_use = "return it from the handler or await it, so that the reply has a receiver"]
 pub struct Later<T>(Rc<Slot<T>>);
 
-/// Completes a [`Later`]. If it is dropped before it has sent a value or an error, the result is `crash (13)`.
+/// The sending half of a deferred reply, which completes a [`Later`]. If it is dropped before it has sent a
+/// value or an error, the result is `crash (13)`.
 ///
 /// A `Reply` cannot move to another thread. Keep it in the node, and let the thread [inject](crate::Injector) an event.
 ///
@@ -243,7 +245,8 @@ impl<T> fmt::Debug for Reply<T> {
     }
 }
 
-/// For the model checker, so that a node which holds one can derive `Hash`. It covers which request is answered.
+/// Hashes the identity of the request that this reply answers. The impl exists for the model checker, so that
+/// a node which holds a `Reply` can derive `Hash`.
 impl<T> Hash for Reply<T> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.receiver().hash(hasher);

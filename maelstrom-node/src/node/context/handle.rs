@@ -18,7 +18,8 @@ use crate::{
     shared_state::Runtime,
 };
 
-/// What an `async` handler takes in place of `self`: `node: &Handle<Self>`, or `&Handle` for short.
+/// A handle to the node's state, which an `async` handler takes in place of `self`: `node: &Handle<Self>`, or
+/// `&Handle` for short.
 ///
 /// The handler reaches the node's state only through [`with`](Self::with), whose closure cannot `.await`. So nothing is borrowed while the
 /// handler waits, and the node's other handlers can take `&mut self`.

@@ -20,8 +20,8 @@ const MAX_QUEUED_EVENTS: usize = 65_536;
 
 /// Injects events into a node from any thread. Made by [`Context::injector`](crate::Context::injector).
 ///
-/// The node handles injected events in order, on its own thread, between messages. After it has ended, injecting fails;
-/// it does not wait for its injectors.
+/// The node handles injected events in order, on its own thread, between messages. An injector does not keep
+/// the node running, and injecting fails once the node has ended.
 ///
 /// ```
 /// # use maelstrom::Context;

@@ -106,16 +106,18 @@ impl<N: Node> Context<N> {
         self.runtime().send(&[to.into()], "", payload);
     }
 
-    /// Stops resending to a node that has left for good, and returns the number of `#[message(reliable)]`s that it has not acknowledged.
-    /// That node may already have handled the oldest of these messages, or may still handle them. The queued messages of all parts are
-    /// dropped too. Messages that you send afterwards are delivered as usual, and their receiver logs that earlier ones are missing.
+    /// Stops resending to a node that has left permanently, and returns the number of `#[message(reliable)]`s
+    /// that it has not acknowledged. That node may already have handled the oldest of these messages, or may
+    /// still handle them. The queued messages of all parts are dropped too. Messages that you send afterwards
+    /// are delivered as usual, and their receiver logs that earlier ones are missing.
     pub fn cancel_reliable(&self, to: impl Into<NodeId>) -> usize {
         self.runtime().mix("link");
         self.runtime().cancel_reliable(&to.into())
     }
 
-    /// Returns a request with any payload to any node or service. Its reply can be any `Deserialize` type, `type`
-    /// included. Use it for what the typed client ([`peer`](Self::peer)) does not know.
+    /// Returns an untyped call: a request with any payload, to any node or service. The reply, including its
+    /// `type`, can be read into any `Deserialize` type. Use it for messages that the typed client
+    /// ([`peer`](Self::peer)) does not have.
     ///
     /// ```
     /// # use maelstrom::{Context, Node, Result, testing::{Value, json}};
@@ -160,9 +162,10 @@ impl<N: Node> Context<N> {
     /// Replies to the message being handled, with any payload. This is for `#[fallback]` handlers and for [`Node`]s
     /// without the macro: other handlers return their reply.
     ///
-    /// Nothing is sent if the message has no `msg_id`, as with the typed call of a `#[message]`. That is logged if the sender may wait
-    /// for the reply. A second reply is dropped and logged. So is a reply in a task, a timer or an event, whose context has no request:
-    /// use [`reply_later`](Self::reply_later) for that.
+    /// Nothing is sent if the message has no `msg_id`, as with the typed call of a `#[message]`. That is
+    /// logged if the sender may wait for the reply. A second reply is dropped and logged. So is a reply from
+    /// a task, a timer or an event, since their contexts have no request. Use
+    /// [`reply_later`](Self::reply_later) in those cases.
     pub fn reply<T: Serialize + ?Sized>(&self, payload: &T) {
         if !self.any.expects_reply {
             self.any.note_unrequested_reply(N::MESSAGES, Some(&|text| write_json(text, payload)));

@@ -39,7 +39,8 @@ use crate::{
     storage::Storage,
 };
 
-/// A handler's access to its node: identity, clock, random generator, storage, and everything that can be sent.
+/// A handler's interface to the runtime: the node's identity, clock, random generator and storage, and the
+/// methods that send messages.
 ///
 /// Handlers take it as `ctx: &Context<Self>`, or `&Context` for short. (So a type alias needs a name other than
 /// `Context`.) Its methods only queue messages and events: none of them runs another handler.
@@ -131,17 +132,20 @@ impl<N: Node> Context<N> {
         self.node_ids().iter().filter(move |id| id.role() == role)
     }
 
-    /// Returns whether this node was a member when its cluster was created. A node that joins a running cluster has `"joins": true` in each
-    /// `init`, and the other [nodes](Self::node_ids) have not heard of it.
+    /// Returns whether this node was a member when its cluster was created. A node that joins a running
+    /// cluster has `"joins": true` in each `init`, and the other [nodes](Self::node_ids) did not know of it
+    /// when they started.
+    #[doc(alias = "is_initial_member")]
     pub fn is_founder(&self) -> bool {
         self.runtime().identity().is_founder
     }
 
     /// Returns whether the other nodes have probably started. Delay a message that is not urgent, such as a greeting, until this is true.
     ///
-    /// Maelstrom ends its test if a node sends a message to a node that has not started yet. So the runtime holds all messages back for
-    /// about half a second after `init`, and this method returns false meanwhile. On a busy machine that is too short. So in a program
-    /// without `MAELSTROM_DATA`, which may be running under Maelstrom, it returns false for 3 s more. The first message that the node
+    /// Maelstrom ends its test if a node sends a message to a node that has not started yet. So the runtime
+    /// holds all messages back for about half a second after `init`, and this method returns false meanwhile.
+    /// On a busy machine, half a second is too short. So in a program without `MAELSTROM_DATA`, which may be
+    /// running under Maelstrom, this method returns false for another 3 s. The first message that the node
     /// receives after `init` ends both waits.
     pub fn is_cluster_up(&self) -> bool {
         self.runtime().is_cluster_up()
@@ -188,8 +192,8 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     ///
-    /// In a program and in a [`Host`](crate::host::Host), its seed has 256 bits from the system, so it can make session tokens. A test seeds it
-    /// from the run's seed.
+    /// In a program and in a [`Host`](crate::host::Host), the generator is seeded with 256 bits from the
+    /// operating system, so it is suitable for session tokens. A test seeds it from the run's seed.
     pub fn rng(&self) -> Rng<'_> {
         Rng(self.reading(Circumstance::Chance))
     }
@@ -287,10 +291,12 @@ impl<N: Node> Context<N> {
         self.any.shared.set_timer(Due::After(delay), Box::new(event))
     }
 
-    /// Returns a function that makes an event from a value, and delivers that event to this node immediately after the current handler. So
-    /// a [part](crate::Part) can call its owner: the owner passes it the function as its configuration.
+    /// Returns a function that makes an event from a value, and delivers that event to this node immediately
+    /// after the current handler. This lets a [part](crate::Part) call its owner: the owner passes the
+    /// function to the part as its configuration.
     ///
-    /// No other message comes in between, and what the event writes is stored together with the handler's writes and reply.
+    /// No other message is handled in between, and the event's writes are stored together with the handler's
+    /// writes and reply.
     ///
     /// That holds for a chain of up to 100,000 callbacks that call each other. The node logs a longer chain as an endless loop. From then
     /// until it restarts, it pauses any chain after every 16 callbacks, to store its writes, send its messages and read its input. Other

@@ -15,11 +15,13 @@ use crate::{
 };
 
 impl<N: Node> Context<N> {
-    /// Starts a task that runs independently of the handler, until it completes, is cancelled, or the node ends. It gets a
-    /// [`Handle`] of the node and a context, and begins after the handler has returned or waits.
+    /// Starts a task that runs independently of the handler, until it completes, is cancelled, or the node
+    /// ends. The task gets a [`Handle`] of the node and a context, and begins once the handler has returned
+    /// or is suspended at an `.await`.
     ///
-    /// Returns a [`Task`], which can be awaited, cancelled or dropped. An error that nobody awaits is logged, with the place of this
-    /// call and the request that has failed. So is a panic. If you wrap `spawn` in a function of your own, mark that `#[track_caller]`.
+    /// Returns a [`Task`], which can be awaited, cancelled or dropped. An error that nobody awaits is logged,
+    /// with the source location of this call and the request that has failed. A panic is logged in the same
+    /// way. If you wrap `spawn` in a function of your own, mark that function `#[track_caller]`.
     ///
     /// ```
     /// use std::time::Duration;

@@ -20,12 +20,13 @@ use crate::{
 };
 
 impl<N: Node> Context<N> {
-    /// Waits for `time` to pass. Even a time of zero lets other ready tasks run first, and the node may take input or crash meanwhile.
+    /// Waits for `time` to pass. Even a duration of zero lets other ready tasks run first, and the node may
+    /// take input or crash meanwhile.
     pub fn sleep(&self, time: Duration) -> Sleep {
         Sleep::new(self.runtime(), time)
     }
 
-    /// Limits the time of a future.
+    /// Runs a future with a timeout.
     ///
     /// # Errors
     /// The future's own error, or `timeout (0)` if the future has not completed in time. The future is then dropped.
@@ -42,6 +43,7 @@ impl<N: Node> Context<N> {
     ///     .await
     /// }
     /// ```
+    #[doc(alias = "with_timeout")]
     pub fn within<T>(
         &self,
         limit: Duration,

@@ -21,8 +21,9 @@ use crate::{
 pub trait Atomic {}
 
 impl<N: Node<State = N>> Handle<N> {
-    /// Waits until a condition on an [`atomic`](crate::annotations::block::node::atomic) node holds, for at most `limit`. Awaiting it yields whether
-    /// the condition holds. No other handler runs between that test and the next `.await`.
+    /// Waits until a condition on an [`atomic`](crate::annotations::block::node::atomic) node holds, for at
+    /// most `limit`, like a condition variable. The future yields whether the condition holds. No other
+    /// handler runs between that test and the next `.await`.
     ///
     /// ```
     /// use std::time::Duration;
@@ -46,15 +47,19 @@ impl<N: Node<State = N>> Handle<N> {
     /// for thousands of waiting handlers. A condition should depend only on the node. It may miss a state that another handler changes
     /// again at once. Write `move` before a condition that uses the handler's parameters.
     ///
-    /// While more than 16 handlers wait, a handler that stores nothing does not cause an evaluation at once. The conditions are then
-    /// evaluated within a second. In a node with a volatile field, whose changes the runtime can't see, any handler that can change the
-    /// node causes an evaluation at once. The one exception is a handler whose own wait has just timed out, up to its next `.await`.
+    /// While more than 16 handlers wait, the conditions are not evaluated immediately after a handler that
+    /// stores nothing, but within a second. A node with a volatile field is different, because the runtime
+    /// can't see that field's changes: there, every handler that can change the node causes an immediate
+    /// evaluation. The one exception is a handler whose own wait has just timed out, up to its next `.await`.
     ///
-    /// If a restart or a failover interrupts a handler that has stored and sent nothing, a retry with the same idempotency key runs the
-    /// handler again. Its `limit` then begins anew. The node does not notice a caller that has left, so keep the limit short.
+    /// If a restart or a failover interrupts a handler that has stored and sent nothing, a retry with the
+    /// same idempotency key runs the handler again. Its `limit` then begins anew. The node does not notice
+    /// that a caller has given up, so keep the limit short.
     ///
-    /// Up to 50,000 requests, of 32 MiB in all, can wait. A further request fails at this `.await` with `temporarily-unavailable (11)`, or
-    /// with `crash (13)` if an earlier `.await` has committed something. Requests that don't have to wait are still served.
+    /// Up to 50,000 requests, with a total size of 32 MiB, can wait. A further request fails at this `.await`
+    /// with `temporarily-unavailable (11)`, or with `crash (13)` if its handler has committed something at an
+    /// earlier `.await`. Requests that don't have to wait are still served.
+    #[doc(alias = "wait_until", alias = "long poll")]
     pub fn until(&self, limit: Duration, condition: impl Fn(&N) -> bool + 'static) -> Until
     where
         N: Atomic,

@@ -40,8 +40,8 @@ pub fn describe<P: Protocol + ?Sized>() -> Description {
     Description::of(P::DECLARED)
 }
 
-/// A wire protocol, for someone who writes the other end. `Display` prints it as text, and with the feature `schemars`,
-/// `openapi` and `json_schema` return it for tools.
+/// A description of a node's wire protocol, for someone who implements the other end. `Display` prints it as
+/// text. With the feature `schemars`, `openapi` and `json_schema` return it in machine-readable form.
 #[derive(Debug)]
 pub struct Description {
     #[cfg(feature = "schemars")]

@@ -43,7 +43,7 @@ impl Description {
     ///
     /// Integers of up to 64 bits have their range. The schema still allows some values that the node refuses:
     ///
-    /// - `1.0` or `1e3` for an integer, since JSON Schema does not tell them from `1` and `1000`;
+    /// - `1.0` or `1e3` for an integer, since JSON Schema does not distinguish them from `1` and `1000`;
     /// - an integer beyond the range of `u128` or `i128`, or beyond that of its type as the key of a map;
     /// - whatever only a type's own `Deserialize` checks.
     ///

@@ -46,9 +46,9 @@ use super::{map_records::Changes, tag::Tag};
 /// It dereferences to a `BTreeMap`, which has `get`, `range` and the other methods for reading. Keys can have any type that is a
 /// [`Key`](crate::storage::Key). To find entries by their values, give it an [index](crate::index).
 ///
-/// An entry is touched when you get it mutably. After the handler it is encoded, and written if it has changed. So
-/// [`retain`](Self::retain) or an assignment to the whole field encodes every entry. To sweep a large map, use
-/// [`remove_where`](Self::remove_where).
+/// An entry counts as *touched* when you borrow it mutably. After the handler, each touched entry is encoded,
+/// and written if it has changed. So [`retain`](Self::retain) or an assignment to the whole field encodes
+/// every entry. To remove entries from a large map, use [`remove_where`](Self::remove_where).
 // See `Messages::has_unlisted_field`.
 #[repr(align(16))]
 pub struct DurableMap<K, V> {
@@ -108,7 +108,7 @@ impl<K: Ord + Clone, V> DurableMap<K, V> {
         entry
     }
 
-    /// Returns the value of a key, mutable.
+    /// Returns a mutable reference to the value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -198,7 +198,7 @@ impl<K: Ord + Clone, V> DurableMap<K, V> {
         self.entries.iter_mut().inspect(|(key, _)| self.changes.touch(key))
     }
 
-    /// Returns the values in the order of their keys, mutable.
+    /// Returns mutable references to the values, in the order of their keys.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> + ExactSizeIterator {
         self.iter_mut().map(|(_, value)| value)
     }

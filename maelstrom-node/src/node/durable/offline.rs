@@ -48,6 +48,7 @@ pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
 }
 
 /// Returns whether a program with these versions migrates any part of the data at its start.
+#[doc(alias = "needs_migration")]
 pub fn needs_conversion(data: &Snapshot, program: &Versions) -> bool {
     let store = Store::new(data.clone(), None);
     let stored = stored_versions(data);

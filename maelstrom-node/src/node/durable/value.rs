@@ -46,9 +46,10 @@ use crate::{
 /// # Ok::<(), maelstrom::Error>(())
 /// ```
 ///
-/// Whatever is in the field after a handler is stored before the handler's messages leave, with all
-/// [guarantees](crate::storage::Storage#guarantees) of the storage. You may assign to the field, take its value, or swap it with another. A
-/// change writes the whole value, so keep a growing collection in a [`DurableMap`](crate::DurableMap). The rules below hold for both types.
+/// After each handler, the field's value is stored before the handler's messages are sent, with all
+/// [guarantees](crate::storage::Storage#guarantees) of the storage. You may assign to the field, take its
+/// value, or swap it with another. A change writes the whole value, so keep a growing collection in a
+/// [`DurableMap`](crate::DurableMap). The rules below hold for both types.
 ///
 #[doc = include_str!("../../../docs/durable.md")]
 // See `Messages::has_unlisted_field`.
@@ -60,7 +61,8 @@ pub struct Durable<T> {
 }
 
 impl<T> Durable<T> {
-    /// Wraps a value. In `#[init]`, this is the field's first value, which a stored one replaces.
+    /// Wraps a value. In `#[init]`, this is the field's initial value, which is replaced by the stored value
+    /// if there is one.
     pub fn new(value: T) -> Self {
         Self { value, is_touched: false, tag: Tag::new::<Self>() }
     }

@@ -135,8 +135,9 @@ impl<P: Node> Part<P> {
         Context::typed(part.ctx().any.with_sender_of(&owner.any))
     }
 
-    /// Returns what a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its `async` handlers take `&self`, and
-    /// its context. They borrow nothing, so the owner can await the part's `async` methods with them.
+    /// Returns the arguments that a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its
+    /// `async` handlers take `&self`, and its context. They borrow nothing, so the owner can await the part's
+    /// `async` methods with them.
     ///
     /// Call it as `Part::detached(&self.field)`. It is not a method, because it would hide a method of the part with the same name.
     ///
@@ -215,7 +216,7 @@ impl<P: Node<State = P>> Part<P> {
         &self.running().state
     }
 
-    /// Returns the part.
+    /// Borrows the part.
     ///
     /// # Panics
     /// While it is mutably borrowed, and before the owner's `#[init]` has returned.
@@ -223,7 +224,7 @@ impl<P: Node<State = P>> Part<P> {
         self.cell().borrow()
     }
 
-    /// Returns the part, mutable.
+    /// Mutably borrows the part.
     ///
     /// # Panics
     /// While it is borrowed, and before the owner's `#[init]` has returned.

@@ -13,7 +13,8 @@ use crate::node::{
     part::Messages,
 };
 
-/// What has a typed client: every node, and `dyn Kv` for a trait `Kv` with [`#[maelstrom::protocol]`](macro@crate::protocol).
+/// A type that has a typed client: every node, and `dyn Kv` for a trait `Kv` with
+/// [`#[maelstrom::protocol]`](macro@crate::protocol).
 ///
 /// [`Context::peer_as`](crate::Context::peer_as) and [`describe`](crate::describe) take either. Only the macros implement it.
 #[diagnostic::on_unimplemented(

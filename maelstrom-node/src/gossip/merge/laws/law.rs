@@ -5,13 +5,13 @@ use std::fmt::{self, Debug};
 use super::merged;
 use crate::gossip::{Merge, merge::delta::write_delta};
 
-/// What gossip relies on in an implementation of [`Merge`].
+/// A property that gossip requires of every implementation of [`Merge`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Law {
     /// Merging the same deltas in the same order gives equal states.
     Determinism,
-    /// A delta is the same after it was written as JSON and read again.
+    /// A delta is unchanged by a round trip through JSON.
     Json,
     /// Merging a delta again changes nothing.
     Idempotence,
@@ -19,7 +19,7 @@ pub enum Law {
     Commutativity,
     /// [`Merge::merge`] returns whether the state has changed.
     Change,
-    /// The [`Merge::deltas`] of a state rebuild it.
+    /// Merging the [`Merge::deltas`] of a state into an empty state rebuilds it.
     Rebuilding,
 }
 

@@ -16,8 +16,10 @@ const HISTORIES: u64 = 200;
 
 /// Checks that a type obeys each [`Law`] of [`Merge`]. `edit` makes one random change.
 ///
-/// In each of 200 histories, three replicas with skewed clocks make changes and restart empty. They get some of each other's deltas, in any
-/// order, twice, and compacted. The histories are the same in each call. Draw from few keys and values, so that changes conflict.
+/// The check runs 200 random histories. In each, three replicas with skewed clocks make changes, and restart
+/// with an empty state. They receive some of each other's deltas, which may be reordered, duplicated or
+/// compacted. The histories are the same in each call. Let `edit` choose from few keys and values, so that
+/// changes conflict.
 ///
 /// ```
 /// use maelstrom::{
@@ -32,7 +34,8 @@ const HISTORIES: u64 = 200;
 /// .unwrap();
 /// ```
 ///
-/// The laws make replicas agree. They don't say that the state is the one that you meant.
+/// The laws guarantee that replicas converge. They don't guarantee that the resulting state is the one that
+/// you intended.
 ///
 /// # Errors
 ///
@@ -72,12 +75,13 @@ pub struct BrokenLaw {
 }
 
 impl BrokenLaw {
-    /// Returns the law.
+    /// Returns the law that was broken.
     pub fn law(&self) -> Law {
         self.law
     }
 
-    /// Returns the deltas that break it, as JSON, in the order in which they were merged into an empty state.
+    /// Returns the deltas that break the law, as JSON, in the order in which they were merged into an empty
+    /// state.
     pub fn deltas(&self) -> &[String] {
         &self.deltas
     }

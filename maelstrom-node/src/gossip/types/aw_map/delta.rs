@@ -65,20 +65,23 @@ pub(super) struct Additions {
 }
 
 impl<K, D> AwMapDelta<K, D> {
-    /// Returns the key that it updates, and the delta of its value. For a counter, that is only the last of a replica's additions.
+    /// Returns the key that this delta updates, and the delta of its value. For a counter, that is only the
+    /// last of a replica's additions.
     pub fn updated(&self) -> Option<(&K, &D)> {
         self.update.as_ref().filter(|update| !update.is_spent()).map(|update| (&update.key, &update.delta))
     }
 
-    /// Returns the keys that this delta has removed at this replica. Only a delta that `on_change` has received knows them.
+    /// Returns the keys that this delta has removed at this replica. They are known only in a delta that is
+    /// passed to `on_change`.
     pub fn removed(&self) -> impl Iterator<Item = &K> {
         self.removed_keys.iter()
     }
 
-    /// Returns the elements, counters and registers that this delta has removed from within values, at any depth. Only a delta that
-    /// `on_change` has received knows them.
+    /// Returns the elements, counters and registers that this delta has removed from within values, at any
+    /// depth. They are known only in a delta that is passed to `on_change`.
     ///
-    /// Each is named by its key and by a delta that had written it. For a set, that is the insertion of the element.
+    /// Each removed item is identified by its key, and by a delta that had written it. For a set, that delta
+    /// is the insertion of the element.
     pub fn removed_within(&self) -> impl Iterator<Item = (&K, &D)> {
         self.removed_within.iter().map(|(key, delta)| (key, delta))
     }

@@ -25,7 +25,7 @@ use super::{
 };
 use crate::gossip::Merge;
 
-/// A map of mergeable values with removal: an add-wins map. It serializes as a map of its keys and values.
+/// An add-wins map: a map of CRDTs whose keys can be removed. It serializes as a map of its keys and values.
 ///
 /// A removal undoes the updates that its replica has seen, and no others. So **an update survives a concurrent removal**. This holds at
 /// every depth, also in an [`OrMap`](super::OrMap) within it. A key exists while one of its updates remains. So it disappears when the last
@@ -76,9 +76,11 @@ use crate::gossip::Merge;
 ///
 /// # Your own types
 ///
-/// Each of their deltas is kept until it is removed or a later one includes it, and each update is compared with those that are kept.
-/// [`Edit::replica`](super::super::Edit::replica) is the same after a removal. So don't use an `AwMap` for a type that numbers its changes
-/// by counting them, or whose deltas depend on earlier deltas. Put such a type into an `OrMap` that is not nested in an `AwMap`.
+/// For a type with your own `Merge`, each delta is kept until it is removed or a later one includes it, and
+/// each update is compared with those that are kept. [`Edit::replica`](super::super::Edit::replica) is the
+/// same after a removal. So don't use an `AwMap` for a type that numbers its changes by counting them, or
+/// whose deltas depend on earlier deltas. Put such a type into an `OrMap` that is not nested in an `AwMap`.
+#[doc(alias = "add-wins map")]
 #[derive(Clone)]
 pub struct AwMap<K, V: Merge> {
     /// Views of `leaves`.
@@ -102,7 +104,7 @@ impl<K, V: Merge> AwMap<K, V> {
         self.values.get(key)
     }
 
-    /// Returns whether it has a key.
+    /// Returns whether the map contains a key.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Ord + Borrow<Q>,
@@ -131,7 +133,7 @@ impl<K, V: Merge> AwMap<K, V> {
         self.values.len()
     }
 
-    /// Returns whether it has no keys.
+    /// Returns whether the map is empty.
     pub fn is_empty(&self) -> bool {
         self.values.is_empty()
     }

@@ -25,11 +25,12 @@ use super::{
 };
 use crate::gossip::Merge;
 
-/// A map of mergeable values with removal: an observed-remove map. It serializes as a map of its keys and values.
+/// An observed-remove map: a map of CRDTs whose keys can be removed. It serializes as a map of its keys and
+/// values.
 ///
 /// - An update of a key that its replica does not have *creates* an entry, which starts empty.
-/// - A removal ends the entries that its replica has seen, with all their updates. So **a removal wins over a concurrent update of the
-///   same entry, and a creation wins over a concurrent removal.**
+/// - A removal deletes the entries that its replica has seen, with all their updates. So **a removal wins
+///   over a concurrent update of the same entry, and a creation wins over a concurrent removal.**
 /// - If replicas create a key concurrently, it has several entries, and its value is their merge. A replica updates the one that it has
 ///   created, or else the first in the order of their creators.
 /// - A change to something that already exists within the value, such as the removal of a set's element, goes to the entries that contain
@@ -48,6 +49,7 @@ use crate::gossip::Merge;
 /// If a newer version adds a field to the key type, an old version reads only part of such keys, and can't tell whether two keys are equal.
 /// So it writes only to entries that it creates itself. It can remove such a key, but nothing within that key's value. If it tries, newer
 /// versions keep the value, and gain the shortened key with an empty value. An `AwMap` has no such limit.
+#[doc(alias = "observed-remove map")]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrMap<K, V> {
     keys: BTreeMap<K, Entries<V>>,
@@ -84,7 +86,7 @@ impl<K, V> OrMap<K, V> {
         self.keys.get(key).map(Entries::value)
     }
 
-    /// Returns whether it has a key.
+    /// Returns whether the map contains a key.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Ord + Borrow<Q>,
@@ -113,7 +115,7 @@ impl<K, V> OrMap<K, V> {
         self.keys.len()
     }
 
-    /// Returns whether it has no keys.
+    /// Returns whether the map is empty.
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
@@ -281,13 +283,13 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for O
 }
 
 impl<K, D> OrMapDelta<K, D> {
-    /// Returns the key that it updates, and the delta of its value.
+    /// Returns the key that this delta updates, and the delta of its value.
     pub fn updated(&self) -> Option<(&K, &D)> {
         self.updated.as_ref().map(|(key, _, delta)| (key, delta))
     }
 
-    /// Returns the keys that this delta has removed at this replica. Only a delta that `on_change` has received knows them. A removal
-    /// within a value is an update, whose delta names what it removes.
+    /// Returns the keys that this delta has removed at this replica. They are known only in a delta that is
+    /// passed to `on_change`. A removal within a value is an update, whose delta names what it removes.
     pub fn removed(&self) -> impl Iterator<Item = &K> {
         self.removed_keys.iter()
     }

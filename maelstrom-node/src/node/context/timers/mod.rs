@@ -25,9 +25,10 @@ use crate::{
 
 /// A recurring timer: an interval, a jitter, and the event it creates.
 ///
-/// The first event comes one interval after `init`, the others at multiples of the interval: a slow handler does not
-/// delay later events. After a long pause there is one event, not one for each missed interval. The jitter delays each
-/// event by a random time, drawn from the node's generator; these delays do not add up.
+/// The first event comes one interval after `init`, and the others at multiples of the interval, so a slow
+/// handler does not delay later events. After a long pause there is one event, not one for each missed
+/// interval. The jitter delays each event by a random time, drawn from the node's generator; these delays do
+/// not accumulate.
 pub struct Every<E> {
     name: &'static str,
     interval: Duration,
@@ -36,7 +37,7 @@ pub struct Every<E> {
 }
 
 impl<E> Every<E> {
-    /// Returns a timer with an interval greater than zero. `name` is for messages to the user.
+    /// Returns a timer with an interval greater than zero. `name` identifies the timer in error messages.
     pub fn new(name: &'static str, interval: Duration, event: impl Fn() -> E + 'static) -> Self {
         Self { name, interval, jitter: Duration::ZERO, event: Box::new(event) }
     }
@@ -128,7 +129,8 @@ impl Timer {
     }
 }
 
-/// For the model checker, so that a node which holds one can derive `Hash`. It covers which of the pending timers this is, and so changes with time.
+/// Hashes the timer's position among the pending timers, so the hash changes over time. The impl exists for
+/// the model checker, so that a node which holds a `Timer` can derive `Hash`.
 impl Hash for Timer {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.queue.upgrade().and_then(|queue| queue.position(self.key_in(&queue))).hash(hasher);

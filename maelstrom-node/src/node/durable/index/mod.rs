@@ -15,8 +15,8 @@ use crate::storage::Key;
 
 /// Gives a [`DurableMap`] the method `by`. No other type can implement it.
 pub trait Indexed<K, V>: sealed::Sealed {
-    /// Returns the [index](crate::index) that the function `terms` defines. It finds each entry under every term that the function returns
-    /// for that entry.
+    /// Returns the secondary [index](crate::index) that the function `terms` defines. The index lists each
+    /// entry under every term that the function returns for that entry.
     fn by<F, R>(&self, terms: F) -> &SecondaryIndex<R::Item, K>
     where
         F: Fn(&K, &V) -> R + Copy + 'static,

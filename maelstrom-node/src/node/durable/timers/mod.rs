@@ -34,7 +34,7 @@ pub(crate) use self::{
 use super::{DurableMap, map_records::Changes, tag::Tag};
 use crate::node::{context::Context, definition::Node};
 
-/// Timers that survive a restart and a failover, at most one for each key.
+/// Persistent timers, which survive a restart and a failover. There is at most one timer for each key.
 ///
 /// List the field as `durable(leases(on_due = expire))`, where `expire` is a synchronous `#[event]` that takes the key.
 ///
@@ -73,8 +73,9 @@ use crate::node::{context::Context, definition::Node};
 /// A timer fires once: its removal is stored together with what its event writes. If the event returns an error or panics, the timer stays.
 /// The event is retried after 1 s, 2 s, 4 s and so on, up to every 64 s. After a restart, it is retried at once.
 ///
-/// An [`atomic`](crate::annotations::block::node::atomic) node undoes the failed event. Any other node keeps what the event has done, so let
-/// it fail before its first change. If it has set its own timer again, that time holds.
+/// An [`atomic`](crate::annotations::block::node::atomic) node undoes the failed event. Any other node keeps
+/// what the event has done, so the event should fail before its first change. If the failed event has set its
+/// own timer again, the new time applies.
 ///
 /// Timers for the same time fire in the order of their keys. After every 256 timers, the node stores its writes and reads its input, so
 /// that requests are not starved.
@@ -85,13 +86,13 @@ pub struct DurableTimers<K> {
 }
 
 impl<K> DurableTimers<K> {
-    /// Returns a value without timers.
+    /// Returns an empty set of timers.
     pub fn new() -> Self {
         let deadlines = DurableMap { entries: BTreeMap::new(), changes: Changes::new(Tag::new::<Self>()) };
         Self { deadlines, queues: Queues::new() }
     }
 
-    /// Returns the keys whose events are still to come, in their own order.
+    /// Returns the keys of the pending timers, in the order of the keys.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator {
         self.deadlines.keys()
     }
@@ -122,7 +123,8 @@ enum Shown {
 }
 
 impl<K: Ord + Clone> DurableTimers<K> {
-    /// Sets or replaces the timer of a key. It is never early, whatever the wall clocks say.
+    /// Sets or replaces the timer of a key, to fire after `delay`. The timer never fires early, whatever the
+    /// wall clocks say.
     ///
     /// Only time in which the node runs counts, so downtime extends the delay. While such a timer is pending, the node regularly stores how
     /// long it has run, at intervals that double from 1 ms to 10 s. The running time since the last of these writes is lost at a restart.
@@ -136,13 +138,15 @@ impl<K: Ord + Clone> DurableTimers<K> {
 
     /// Sets or replaces the timer of a key, for a time since the Unix epoch.
     ///
-    /// It follows the [wall clock](Context::unix_time) of the machine that runs the node then, and notices a jump of that clock within 10 s.
+    /// The timer follows the [wall clock](Context::unix_time) of whichever machine currently runs the node,
+    /// and notices a jump of that clock within 10 s.
     ///
     /// A time in the past is due at once. If a timer's event sets such a time, the other timers that are already due fire first.
     ///
     /// # Panics
-    /// If the time is above zero and before 1980, while the node's clock is past 1999. Such a time is a delay, which belongs in
-    /// [`after`](Self::after), or has the wrong unit. Validate a time that comes from a client.
+    /// If the time is above zero and before 1980, while the node's clock is past 1999. Such a time is almost
+    /// certainly a delay, which belongs in [`after`](Self::after), or has the wrong unit. Validate a time
+    /// that comes from a client.
     #[track_caller]
     pub fn at(&mut self, key: K, unix_time: Duration) {
         wall_clock::refuse_delay(unix_time);
@@ -160,7 +164,7 @@ impl<K: Ord + Clone> DurableTimers<K> {
         true
     }
 
-    /// Returns whether the event of a key is still to come. Within that event, it no longer is.
+    /// Returns whether the timer of a key is pending. While its own event runs, a timer is no longer pending.
     pub fn is_pending<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,

@@ -224,7 +224,8 @@ impl Member {
     fn log_end_of(&self, recovery: &Recovery) {
         for name in &recovery.skipped_witnesses {
             self.node.log(format_args!(
-                "{name} does not answer, so this member goes on without its word that this disk is up to date"
+                "{name} does not answer, so this member goes on without its confirmation that this disk is \
+                 up to date"
             ));
         }
         if recovery.is_disk_old {

@@ -260,7 +260,7 @@ impl fmt::Display for StreamAnomaly {
             ),
             Self::Forgotten { first } => write!(
                 f,
-                "they go on at number {first} of a stream that this node does not remember: if the sender was \
+                "they continue at number {first} of a stream that this node has no record of: if the sender was \
                  restored from a backup, some may be handled again, and if this node was, some may be missing"
             ),
         }

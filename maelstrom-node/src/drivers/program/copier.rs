@@ -75,7 +75,8 @@ impl Copier {
     fn finish(&self, runtime: &Runtime, outcome: &CopyOutcome, kept: Result<String>) {
         match &kept {
             Ok(name) => self.announce(runtime, name),
-            Err(error) => runtime.log(format_args!("this member has made no copy: {}", error.text())),
+            Err(error) => runtime
+                .log(format_args!("copying the data from before the migration failed: {}", error.text())),
         }
         outcome.set(kept.map(drop)).ok();
     }

@@ -78,7 +78,7 @@ impl AnyEngine {
     fn take_back_handler(&self, kind: &str) {
         if !self.messages.is_atomic {
             let text = format_args!(
-                "the reliable message `{kind}` needs a change that only another program may make"
+                "the reliable message `{kind}` would erase stored data that only another program knows"
             );
             self.runtime().transactions.fatal.set(Some(Error::crash(text)));
         }

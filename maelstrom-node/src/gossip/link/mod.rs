@@ -13,10 +13,10 @@
 mod inbox;
 pub(crate) mod outbox;
 pub(crate) mod piece;
-mod setbacks;
+mod stall_detector;
 pub(crate) mod window;
 
-use self::{inbox::Inbox, outbox::Outbox, setbacks::StallDetector};
+use self::{inbox::Inbox, outbox::Outbox, stall_detector::StallDetector};
 use crate::gossip::{
     Replica,
     state::log::{Log, Position},

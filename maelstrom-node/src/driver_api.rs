@@ -128,7 +128,8 @@ pub mod parameters {
     pub use crate::node::description::parameters::{ClientMessage, HandlerNames, Input, Parameter};
 }
 
-/// Facts that a test has to know, although no message shows them. [`TestOptions::notices`] asks for them.
+/// Out-of-band facts about a node that a test needs, and that no message shows. [`TestOptions::notices`]
+/// enables them.
 pub mod notice {
     pub use crate::shared_state::observed::notice::{DataName, Notice, Ownership, TimerChange};
 }
@@ -160,7 +161,8 @@ pub mod tables {
     };
 }
 
-/// What a node needs to run another node in an inner engine, as `Replicated` does, and the names that both share with a host.
+/// The API for running a node within another node, as `Replicated` does, and the names that both nodes share
+/// with a host.
 ///
 /// The wrapper is the driver of that engine. It gets its own context from [`outer`](wrapper::outer), and the options of the inner engine from
 /// [`inner_options`](wrapper::inner_options).
@@ -181,7 +183,8 @@ pub mod wrapper {
     };
 }
 
-/// The meaning of a request over HTTP, which `run` and the hosts' gateway share. Each has its own server.
+/// The mapping between HTTP requests and messages, which `run` and the hosts' gateway share. Each has its own
+/// server.
 pub mod http {
     pub use crate::{
         delivery::http::{
@@ -225,7 +228,8 @@ pub mod ignored_signals {
     pub use crate::base::ignored_signals::is_ignored;
 }
 
-/// What gossip needs beyond the public API. The workbench's tests compile a copy of it outside this crate.
+/// The runtime functions that gossip needs beyond the public API. The workbench's tests compile a copy of
+/// gossip outside this crate.
 pub mod steps {
     use std::collections::BTreeSet;
 

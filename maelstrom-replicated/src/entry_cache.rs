@@ -10,11 +10,12 @@ use maelstrom::{Result, storage::Storage};
 
 use crate::format::Entry;
 
-/// One batch is on its way at a time, so only a member that has fallen behind needs older entries.
+/// The maximum number of cached entries. One batch is in flight at a time, so only a member that has fallen
+/// behind needs older entries.
 const MAX_ENTRIES: usize = 4;
 
 pub(crate) struct EntryCache {
-    /// The newest is first.
+    /// The cached entries, the newest first.
     entries: RefCell<VecDeque<Entry>>,
     max_entry_bytes: usize,
 }

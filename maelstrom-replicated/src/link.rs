@@ -4,7 +4,8 @@
 //! and the ids of both the sender and the receiver. So a machine whose disk was emptied never votes in place of the member that
 //! it was before.
 //!
-//! A late reply counts. A request is taken for lost only when the receiver has answered a later probe, so a slow link gets no copies.
+//! A late reply counts. A request counts as lost only when the receiver has answered a later probe, so a slow
+//! link gets no copies.
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
@@ -111,7 +112,8 @@ impl Link {
         self.cluster.get()
     }
 
-    /// Makes this disk belong to a cluster for good, unless it belongs to one. Returns whether that is the same.
+    /// Binds this disk permanently to a cluster, unless it is already bound to one. Returns whether it now
+    /// belongs to the given cluster.
     pub(crate) fn adopt(&self, cluster: &Cluster) -> bool {
         let own = self.cluster.get_or_init(|| {
             self.node.storage().part(REPLICATED).put("cluster", cluster).expect("it is JSON");
@@ -194,7 +196,7 @@ impl Link {
         self.exchange(to, REPORT, &request, REPLY_TIMEOUT).await
     }
 
-    /// The member may wait for others this long before it answers.
+    /// Asks a member to measure its commit time. The member may wait this long for others before it answers.
     pub(crate) async fn request_measurement(
         &self,
         to: &Peer,
@@ -303,7 +305,7 @@ impl Link {
     }
 }
 
-/// Any JSON library reads 52 bits exactly.
+/// Returns a random id of 52 bits, which any JSON library reads exactly.
 pub(crate) fn random_id(node: &Outer) -> u64 {
     node.rng().next_u64() >> 12
 }

@@ -9,7 +9,7 @@ use crate::format::{LogId, MemberId, Members};
 
 pub(crate) struct Peers {
     own: MemberId,
-    /// The latest in the log. There are two sets during a change.
+    /// The latest voters in the log. There are two sets during a membership change.
     voters: Vec<BTreeSet<MemberId>>,
     answers: BTreeMap<MemberId, Answers>,
 }
@@ -17,13 +17,13 @@ pub(crate) struct Peers {
 /// One member's latest answers.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Answers {
-    /// The arrival of any reply.
+    /// The time at which any reply last arrived.
     pub(crate) any: Option<Duration>,
-    /// The arrival of a reply to a vote or an append, which count towards a majority.
+    /// The time at which a reply to a vote or an append last arrived. Only these count towards a majority.
     pub(crate) counted: Option<Duration>,
-    /// The departure of the request of such a reply.
+    /// The time at which the request of the last counted reply was sent.
     pub(crate) counted_request: Option<Duration>,
-    /// The departure of an append whose reply has shown that the member still has its log.
+    /// The time at which the last append was sent whose reply showed that the member still has its log.
     pub(crate) intact_request: Option<Duration>,
     /// Whether it has refused the last append.
     pub(crate) has_refused: bool,
@@ -31,7 +31,8 @@ pub(crate) struct Answers {
     pub(crate) acknowledged: Option<LogId>,
     /// The round trip of the last append with entries, which includes its sync.
     pub(crate) append_time: Duration,
-    /// How often it has named another start. The reply to an append counts only if this is unchanged since the request.
+    /// The number of restarts that the member has reported. The reply to an append counts only if this is
+    /// unchanged since the request.
     pub(crate) restarts: u64,
     start: Option<u64>,
 }

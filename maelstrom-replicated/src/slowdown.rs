@@ -18,9 +18,9 @@ pub(crate) struct Slowdown {
     minimum: u32,
     /// The factor that this member needs for a long step that it is about to make, or 1.
     planned: u32,
-    /// The needs for the factors from 2 on.
+    /// For each factor from 2 on, when a measured delay has needed it.
     needs: Vec<Need>,
-    /// What other members have said last, and until when that counts.
+    /// The factor that each other member has last reported, and the time at which it expires.
     told: BTreeMap<MemberId, (u32, Duration)>,
 }
 

@@ -32,7 +32,7 @@ pub(crate) enum Reason {
     Slow,
 }
 
-/// What a leader compares other programs with.
+/// The data with which a leader compares the programs of other members.
 pub(crate) struct Succession<'s> {
     pub(crate) own: &'s Versions,
     pub(crate) data: Versions,
@@ -80,7 +80,8 @@ pub(crate) fn tolerated_time(other: Duration) -> Duration {
     other.saturating_mul(SPEED_RATIO).max(ELECTION_TIMEOUT.start)
 }
 
-/// The first part that differs decides, so no two programs are each older than the other.
+/// Orders two programs by their versions. The first part that differs decides, so no two programs are each
+/// older than the other.
 fn compare(one: &Versions, other: &Versions) -> Ordering {
     let version = |versions: &Versions, part: &str| versions.get(part).copied().unwrap_or(0);
     let first =

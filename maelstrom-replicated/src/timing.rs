@@ -60,7 +60,8 @@ pub(crate) const WARNING_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60
 pub(crate) const RPC_TIMEOUT: Duration = heartbeats(7);
 /// How long a sole founder waits to be called: the time for a message, and a few heartbeats.
 pub(crate) const SOLE_FOUNDER_WAIT: Duration = RPC_TIMEOUT.saturating_add(heartbeats(3));
-/// The least silence that counts in an upgrade, however short the startup wait is.
+/// The minimum time for which a voter must be silent before an upgrade goes on without it, however short the
+/// startup wait is.
 pub(crate) const MIN_SILENCE: Duration = LEADER_TIMEOUT;
 /// The time that another member gets to start, to show that it has its log, or to go on after a snapshot.
 pub(crate) const CATCH_UP_TIME: Duration = heartbeats(100);

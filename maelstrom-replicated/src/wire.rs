@@ -70,7 +70,7 @@ pub(crate) struct Route {
     pub(crate) to: MemberId,
 }
 
-/// Who a node is, and whom it knows.
+/// A discovery message: a node's identity, and the nodes that it knows.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Hello {
     pub(crate) id: MemberId,
@@ -85,7 +85,7 @@ pub(crate) struct Append {
     pub(crate) previous: Option<LogId>,
     pub(crate) entries: Vec<Entry>,
     pub(crate) committed: Option<LogId>,
-    /// Empty unless the leader has news.
+    /// The marks of the members. Empty unless the leader has new ones.
     #[serde(default, skip_serializing_if = "Marks::is_empty")]
     pub(crate) marks: Marks,
 }
@@ -94,7 +94,7 @@ pub(crate) struct Append {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Appended {
     Until(Option<LogId>),
-    /// With some places of the follower's log.
+    /// The follower's log does not match. The reply has some positions of that log.
     Conflict {
         at: LogId,
         samples: Option<Vec<LogId>>,
@@ -102,19 +102,19 @@ pub(crate) enum Appended {
     HigherVote(Vote),
 }
 
-/// The default names no candidate, and is the content of a [`PING`].
+/// A request for a vote or a pre-vote. The default names no candidate, and is the content of a [`PING`].
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct VoteRequest {
     pub(crate) vote: Vote,
     pub(crate) last: Option<LogId>,
     /// The leader that has asked for this election.
     pub(crate) handover: Option<Vote>,
-    /// A pre-vote with a report gets one in its response.
+    /// The sender's report. A pre-vote with a report gets one in its response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) report: Option<Report>,
 }
 
-/// The receiver ignores the padding.
+/// A ping that is padded to a given size. The receiver ignores the padding.
 #[derive(Serialize)]
 pub(crate) struct PaddedPing<'p> {
     #[serde(flatten)]
@@ -131,14 +131,14 @@ pub(crate) struct VoteResponse {
     pub(crate) report: Option<Report>,
 }
 
-/// What lets the receiver notice an old disk, or a different history.
+/// A member's report on its state, which lets the receiver detect an old disk or a different history.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Report {
     pub(crate) marks: Marks,
     pub(crate) history: History,
-    /// Only a response has the latest members in the log.
+    /// The latest members in the log. Only a response has them.
     pub(crate) members: Option<Members>,
-    /// A candidate's request has none.
+    /// The sender's program. A candidate's request has none.
     pub(crate) program: Option<Program>,
     #[serde(default)]
     pub(crate) revision: u32,
@@ -217,7 +217,8 @@ pub(crate) struct Handover {
     pub(crate) last: Option<LogId>,
 }
 
-/// The number of a member's start, and a count since. It never repeats. It grows, unless the disk goes back in time.
+/// The unique id of a forwarded request: the number of a member's start, and a count since then. It grows,
+/// unless the disk is rolled back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Ticket(pub(crate) u64, pub(crate) u64);
 

@@ -446,7 +446,8 @@ impl From<Canceled> for Error {
     }
 }
 
-/// The bound of the conversions from text, which no type meets. For `?` and `into()`, rustc shows only its name and its label.
+/// The bound of the conversions from strings, which no type satisfies. It exists for its error message: for
+/// `?` and `into()`, rustc shows only its name and its label.
 #[allow(non_camel_case_types, reason = "it is a sentence")]
 #[diagnostic::on_unimplemented(
     label = "an error needs a code: write `Error::precondition_failed(\"…\")`, or use another constructor"

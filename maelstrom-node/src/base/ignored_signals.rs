@@ -13,14 +13,15 @@ pub fn is_ignored(signal: i32) -> bool {
     }
 }
 
-/// Returns a bit for each signal, on Linux.
+/// Reads the mask of ignored signals from `/proc`, on Linux.
 fn ignored_by_proc() -> Option<u128> {
     let status = proc_fs::read("/proc/self/status")?;
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
     u128::from_str_radix(mask.trim(), 16).ok()
 }
 
-/// A child inherits what is ignored, and a shell then sets no trap for that signal.
+/// Tests whether a child shell survives the signal. A child inherits ignored signals, and a shell then can't
+/// trap them.
 fn is_survived_by_a_child(signal: i32) -> bool {
     let script = format!("trap 'exit 1' {signal}; kill -{signal} $$");
     let mut shell = Command::new("/bin/sh");

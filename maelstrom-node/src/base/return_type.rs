@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{error::Error, wire};
 
-/// Facts about `T`. rustc takes an inherent item if its impl applies, and otherwise that of [`Otherwise`].
+/// Compile-time facts about `T`. rustc takes an inherent item if its impl applies, and otherwise that of
+/// [`Otherwise`].
 #[expect(missing_debug_implementations, reason = "it has no values")]
 pub struct Probe<T: ?Sized>(PhantomData<T>);
 

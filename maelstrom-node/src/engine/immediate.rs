@@ -46,7 +46,8 @@ impl AnyEngine {
         }
     }
 
-    /// The events of `#[init]` wait for the state. Handlers still reply while the node shuts down, so their events run too.
+    /// Whether zero-delay events are ready to run. The events of `#[init]` wait until the state exists.
+    /// Handlers still reply while the node shuts down, so their events run too.
     #[inline]
     pub(super) fn has_immediate_events(&self) -> bool {
         self.timers().has_immediate() && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })

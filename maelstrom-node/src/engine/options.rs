@@ -23,7 +23,7 @@ use crate::{
 pub struct EngineOptions {
     pub(super) runtime: Options,
     pub(super) storage_owner: Option<Owner>,
-    /// With the time of the run at which the node starts.
+    /// The interception, with the time of the run at which the node starts.
     pub(super) interception: Option<(Interception, Duration)>,
     pub(super) has_time_jumped: bool,
     pub(super) openapi: Option<Box<dyn OpenApiSource>>,

@@ -133,7 +133,8 @@ impl<'a> Advice<'a> {
         })
     }
 
-    /// Returns whether the mistake may as well be the sender's. Its error already has the name that it has used.
+    /// Returns whether the mistake could just as well be a typo of the sender. The error already has the name
+    /// that the sender used.
     fn may_be_typo(&self) -> bool {
         match self {
             Self::UseContext { .. } | Self::Flatten { .. } | Self::ReplaceEnum => false,

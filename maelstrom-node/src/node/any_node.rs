@@ -75,7 +75,7 @@ pub(crate) trait Event: Any + fmt::Debug {}
 
 impl<E: Any + fmt::Debug> Event for E {}
 
-/// The only kind of [`AnyNode`].
+/// The only implementation of [`AnyNode`], which wraps the state of an `N`.
 struct Typed<N: Node>(N::State);
 
 /// An `#[init]` that has to wait. An `async` block would do, but takes more code for each type of node.

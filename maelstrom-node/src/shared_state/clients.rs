@@ -13,7 +13,8 @@ use crate::base::{
 /// How the reply subjects of NATS begin, within an account and across accounts. They are the names of clients there.
 const REPLY_SUBJECTS: [&str; 2] = ["_INBOX.", "_R_."];
 
-/// An error reply with a field by which a program can tell it from that for a type without a handler.
+/// An error reply with a field by which a program can distinguish it from the error for a type without a
+/// handler.
 struct Refusal(Error);
 
 impl Identity {

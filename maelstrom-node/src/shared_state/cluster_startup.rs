@@ -28,7 +28,8 @@ pub(crate) struct ClusterStartup {
     /// When the cluster is assumed to be up; `None` if it is.
     end: Cell<Option<Duration>>,
     delayed: RefCell<Output>,
-    /// Maelstrom gives its nodes no disks, so a node with a disk does not run under Maelstrom.
+    /// Whether the node has a disk. Maelstrom gives its nodes none, so a node with a disk does not run under
+    /// Maelstrom.
     has_disk: bool,
     /// The time until which a participant may be late, unless a message shows that none is.
     in_doubt_until: Cell<Duration>,

@@ -14,10 +14,12 @@ use smol_str::SmolStr;
 use super::{Runtime, hints::Hint};
 use crate::base::wire::NodeId;
 
-/// How the log line about a lost acknowledgement begins. No correct node causes one, so even a valid run shows it.
+/// The prefix of the log line about a lost acknowledgement. No correct node causes that line, so even a valid
+/// run shows it.
 pub const LOST_ACKNOWLEDGEMENT: &str = "an acknowledgement was dropped: ";
 
-/// How the log lines begin that a test shows. A separate program offers nothing but these texts.
+/// The prefixes of the log lines that a test shows. A node in a separate program offers nothing but these
+/// texts.
 pub const BEGINNINGS: [&str; 12] = [
     LOST_ACKNOWLEDGEMENT,
     "a reply was dropped: ",

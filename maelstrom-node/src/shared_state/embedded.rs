@@ -25,14 +25,14 @@ pub trait EmbeddedRuntime {
     fn is_woken(&self) -> bool;
 }
 
-/// What a node says of the runtime that it needs.
+/// The description of the async runtime that a node needs.
 #[derive(Debug)]
 pub struct Embedded {
     /// The name of the runtime.
     pub name: &'static str,
-    /// Says why it can't run on this thread, if it can't.
+    /// Checks that the runtime can run on this thread, and returns the reason if it can't.
     pub check_thread: fn() -> Result<(), &'static str>,
-    /// Starts it, with a seed and the driver's waker.
+    /// Starts the runtime, with a seed and the driver's waker.
     pub start: fn(u64, Waker) -> Box<dyn EmbeddedRuntime>,
     /// Makes a future on the node's executor yield like one of the runtime's tasks.
     pub adopt: fn(BoxFuture) -> BoxFuture,

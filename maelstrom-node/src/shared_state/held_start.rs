@@ -49,7 +49,7 @@ impl HeldStart {
         self.first_own_record.get().is_some()
     }
 
-    /// Lets the next output have all writes and messages.
+    /// Releases the held writes and messages into the next output.
     pub(crate) fn end(&self) {
         self.first_own_record.set(None);
     }

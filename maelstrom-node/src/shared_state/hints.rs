@@ -15,15 +15,18 @@ use super::{
     dropped::{Dropped, EXAMPLE_INIT},
 };
 
-/// The type of an untyped call may come from the node's input, so there may be any number of hints.
+/// The maximum number of hints that are logged. The type of an untyped call may come from the node's input,
+/// so there could be any number.
 const MAX_HINTS: usize = 100;
 
 #[derive(Default)]
 pub(crate) struct Hints {
     given: RefCell<BTreeSet<Hint>>,
-    /// Whether they go to stderr in place of the log, which a unit test may compare. A certain mistake goes to both.
+    /// Whether hints go to stderr instead of the log, which a unit test may compare. A hint about a certain
+    /// mistake goes to both.
     pub(crate) go_to_stderr: Cell<bool>,
-    /// Set when the node stops, which drops the calls that it has prepared.
+    /// Whether hints are disabled. They are once the node stops, since that drops the calls that it has
+    /// prepared.
     pub(crate) are_off: Cell<bool>,
 }
 

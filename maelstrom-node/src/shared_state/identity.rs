@@ -36,7 +36,7 @@ pub struct Deployment {
     pub(crate) wants: Wants,
 }
 
-/// What a host asks a program to tell it.
+/// The information that a host asks a program to report.
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent fields of a message")]
 pub(crate) struct Wants {

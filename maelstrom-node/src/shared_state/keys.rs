@@ -35,19 +35,19 @@ use crate::{
     },
 };
 
-/// What a node knows of keys besides its storage.
+/// A node's in-memory state for idempotency keys.
 #[derive(Default)]
 pub(crate) struct Keys {
     pub(crate) ledger: Ledger,
     /// The keys that have a [`Claim`].
     running: RefCell<BTreeMap<Rc<str>, Running>>,
-    /// Counts the retries in all of them.
+    /// The number and size of the retries that wait for a running handler, over all keys.
     retries: Backlog,
     seed: u64,
     /// The number of keys that it has made for its own calls.
     made: Cell<u64>,
     pub(crate) sessions: Sessions,
-    /// Always `None` between two steps.
+    /// An error 11 whose key is not settled yet. Always `None` between two steps.
     refusal: RefCell<Option<Refusal>>,
     pub(crate) noted_effects: Cell<u64>,
     /// The number of handlers that have begun.
@@ -66,7 +66,7 @@ struct Refusal {
     first_record: u64,
 }
 
-/// The duty to answer all attempts with a key. If it is dropped without a reply, the key stays used.
+/// The obligation to answer all attempts with one key. If it is dropped without a reply, the key stays used.
 pub(crate) struct Claim {
     runtime: Rc<Runtime>,
     pub(crate) key: Rc<str>,
@@ -100,7 +100,7 @@ pub(crate) struct Attempt {
     pub(crate) msg_id: u64,
 }
 
-/// What becomes of an attempt that is not refused.
+/// The outcome for an attempt that is not refused.
 pub(crate) enum Admission {
     First(Claim),
     /// The attempt is a retry. It has got the stored reply, or waits for the reply to the first attempt.
@@ -334,7 +334,8 @@ impl Claim {
         Self { runtime: Rc::clone(runtime), key }
     }
 
-    /// Says whether the handler has had no effect so far. While that holds, nothing is stored.
+    /// Sets whether the handler has had no effect so far, and so may run again. While that holds, nothing is
+    /// stored.
     pub(crate) fn set_repeatable(&self, is_repeatable: bool) {
         if let Some(running) = self.runtime.keys.running.borrow_mut().get_mut(&self.key) {
             running.is_repeatable = is_repeatable;

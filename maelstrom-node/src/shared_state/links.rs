@@ -35,7 +35,7 @@ pub(crate) struct Links {
     outbox: RefCell<Outbox>,
     inbox: RefCell<Inbox>,
     timeouts: RefCell<Timeouts>,
-    /// By receiver. Empty in an engine with fingerprints.
+    /// The round-trip estimators, by receiver. Empty in an engine with fingerprints.
     round_trips: RefCell<BTreeMap<NodeId, RoundTrips>>,
     /// The error of the last message that has failed. A panic is a crash.
     pub(crate) last_failure: Cell<Option<ErrorCode>>,

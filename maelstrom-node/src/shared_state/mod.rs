@@ -58,7 +58,8 @@ use crate::{
 /// Wakes the driver of an engine, from any thread.
 pub(crate) type Waker = Arc<dyn Fn() + Send + Sync>;
 
-/// A runtime owns neither the node's state nor its running tasks, so a context that they keep does not keep the engine alive.
+/// The state that a node's contexts share with its engine. It owns neither the node's state nor its running
+/// tasks, so a context that they keep does not keep the engine alive.
 pub(crate) struct Runtime {
     // What the driver gives the node.
     identity: OnceCell<Identity>,
@@ -118,11 +119,12 @@ pub(crate) struct Input {
 #[derive(Default)]
 pub(crate) struct Options {
     pub(crate) seed: u64,
-    /// In production, it seeds `ctx.rng()`. The other seed is too short for tokens, and the ids of messages give hints of it.
+    /// The seed of `ctx.rng()` in production. The other seed is too short for tokens, and the ids of messages
+    /// leak information about it.
     pub(crate) secret: Option<[u8; 32]>,
     pub(crate) unix_epoch: Duration,
     pub(crate) waker: Option<Waker>,
-    /// `None` unless the driver keeps what the node stores.
+    /// The stored data. `None` unless the driver keeps what the node stores.
     pub(crate) stored: Option<Snapshot>,
     pub(crate) storage_file: Option<String>,
     pub(crate) log: Log,

@@ -22,7 +22,7 @@ use crate::{
     storage::Batch,
 };
 
-/// The size of buffers that are kept.
+/// The maximum capacity of a buffer that is kept for reuse.
 pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
 
 /// The output of an [`Engine`](crate::engine::Engine) since its driver last took it.

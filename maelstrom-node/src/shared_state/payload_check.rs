@@ -18,12 +18,13 @@ use crate::{
     delivery::reliable::{ACKNOWLEDGEMENT, BATCH},
 };
 
-/// What the types begin with that only the members and the operator of a replicated service send.
+/// The prefix of the message types that only the members and the operator of a replicated service send.
 pub const REPLICATION_PREFIX: &str = "$replicated.";
 
 #[derive(Clone, Copy)]
 pub(crate) struct PayloadCheck {
-    /// Only a `#[fallback]` sees the id of a request, so only a node with one can mean a payload as a reply.
+    /// Whether a payload may be a handwritten reply. Only a `#[fallback]` sees the id of a request, so only a
+    /// node with one can intend that.
     pub(crate) allows_replies: bool,
 }
 

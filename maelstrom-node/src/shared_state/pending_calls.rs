@@ -71,8 +71,8 @@ pub(crate) struct TimeoutScope<'c> {
 }
 
 impl Runtime {
-    /// Returns an id for a request. Requests are numbered from a random start, so that a reply to one of the node's
-    /// previous process is not taken for a reply to a new one.
+    /// Returns an id for a request. Requests are numbered from a random start, so that a reply to one of the
+    /// node's previous process is not mistaken for a reply to a new one.
     pub(crate) fn next_call_id(&self, to: &NodeId, payload: &[u8]) -> u64 {
         if let Some(fingerprints) = self.fingerprints() {
             return fingerprints.request_id(self.calls.next_id.get(), to, &String::from_utf8_lossy(payload));
@@ -171,7 +171,8 @@ impl Drop for TimeoutScope<'_> {
     }
 }
 
-/// An error reply that cannot be read does not tell whether the request was served.
+/// Returns the error for an error reply that can't be read. It is indefinite, since such a reply does not
+/// show whether the request was served.
 fn unreadable_error(reason: Error) -> Error {
     Error::crash(format_args!("invalid error reply: {}", reason.text()))
 }

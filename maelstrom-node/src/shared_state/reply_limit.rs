@@ -34,7 +34,8 @@ impl Runtime {
         if write_within(limit, text, payload)? { Ok(()) } else { self.write_refusal(to, text, limit) }
     }
 
-    /// The error is indefinite, because the handler has run. No client retries it.
+    /// Writes the error that replaces an oversized reply. The error is indefinite, because the handler has
+    /// run, and no client retries it.
     #[cold]
     fn write_refusal(&self, to: &NodeId, text: &mut Vec<u8>, limit: usize) -> serde_json::Result<()> {
         let limit = if limit.is_multiple_of(1 << 20) {

@@ -16,7 +16,7 @@ use super::{Runtime, observed::fingerprint::nanos_until};
 /// The wakers of sleeping tasks, by deadline.
 #[derive(Default)]
 pub(crate) struct Sleepers {
-    /// Each with the name of the step in which it began to sleep, for fingerprints.
+    /// The wakers, each with the name of the step in which its task began to sleep, for fingerprints.
     wakers: RefCell<BTreeMap<(Duration, u64), (Waker, u64)>>,
     next_id: Cell<u64>,
 }
@@ -49,7 +49,7 @@ impl Sleepers {
             .try_for_each(|((due, _), (_, step))| write!(writer, "{} {step},", nanos_until(*due, now)))
     }
 
-    /// Returns the deadline and the id of each.
+    /// Returns the deadline and the id of each sleeping task.
     pub(crate) fn keys(&self) -> Vec<(Duration, u64)> {
         self.wakers.borrow().keys().copied().collect()
     }

@@ -8,7 +8,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-/// What a driver does for the engines of its process.
+/// The interface through which a driver records the activity of the engines in its process.
 pub(crate) trait Supervisor {
     /// Keeps the JSON of an activity where it outlives the process.
     fn note_activity(&self, json: &[u8]);
@@ -22,7 +22,7 @@ pub(crate) trait Supervisor {
 
     fn note_storage(&self, json: &[u8]);
 
-    /// Whether this has ended an earlier process, and must not run.
+    /// Whether this work has crashed an earlier process, and must not run.
     fn is_quarantined(&self, work: Work<'_>) -> bool;
 
     /// Whether this process has started a short time ago, with something in quarantine.

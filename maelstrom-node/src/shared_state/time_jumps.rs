@@ -39,7 +39,7 @@ impl Runtime {
         self.time_jumps.own.get().unwrap_or_default()
     }
 
-    /// Returns the delay of a timer or a sleep that asks for this one.
+    /// Returns the actual delay for a timer or a sleep that requests this delay, after rate limiting.
     #[inline]
     pub(crate) fn paced_delay(&self, delay: Duration) -> Duration {
         if !delay.is_zero() || !self.time_jumps.is_in_timer_step.get() {

@@ -5,7 +5,7 @@ use std::{fmt, time::Duration};
 
 use super::{output::Output, tokio_advice::GUIDE};
 
-/// More work without a wait is a livelock.
+/// The amount of continuous work without a wait that counts as a livelock.
 pub(crate) const MAX_BUSY_TIME: Duration = Duration::from_secs(1);
 
 /// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.

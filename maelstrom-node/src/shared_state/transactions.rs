@@ -14,7 +14,8 @@ use crate::{
     storage::text_size,
 };
 
-/// A step is full at this fraction of the limit, so each transaction has nearly all of the limit.
+/// A step counts as full at its size limit divided by this number, so each transaction can use nearly all of
+/// the limit.
 const FULL_DIVISOR: usize = 16;
 
 /// Work for the end of the open transaction. It learns whether the transaction has had an effect, or why it was undone.

@@ -8,7 +8,7 @@ use crate::base::error::{Error, ErrorCode};
 /// The field with the receiver. The code alone proves nothing, since a handler may pass on the error of its own call.
 const RECEIVER: &str = "unknown_node";
 
-/// Returns that error.
+/// Returns the error for a request that was delivered to no node.
 pub fn undelivered(receiver: &str, text: impl fmt::Display) -> Error {
     Error::node_not_found(text).with(RECEIVER, receiver)
 }

@@ -22,7 +22,7 @@ use futures_util::FutureExt;
 
 use super::{Runtime, Sleep, backlog::Backlog, observed::notice::Notice, supervision::Supervisor};
 
-/// Up to this many waiters, a test is so cheap that it is never delayed.
+/// The number of waiters up to which evaluating their conditions is so cheap that it is never delayed.
 const FEW_WAITERS: usize = 16;
 const TEST_DELAY: Duration = Duration::from_secs(1);
 
@@ -35,7 +35,7 @@ pub(crate) trait WatchedEntry {
     fn remove(&self, id: u64);
 }
 
-/// A younger waiter has a greater id.
+/// The tasks that wait for a condition, by id. A later waiter has a greater id.
 #[derive(Default)]
 pub(crate) struct Waiters {
     of_node: RefCell<BTreeMap<u64, Waiter>>,
@@ -58,7 +58,7 @@ pub(crate) struct Waiters {
 struct Waiter {
     condition: Condition,
     waker: Waker,
-    /// Tells it from other waiters, for fingerprints.
+    /// A hash that distinguishes this waiter from others, for fingerprints.
     name: u64,
 }
 
@@ -69,7 +69,7 @@ pub struct Until {
     condition: Condition,
     entry: Option<Box<dyn WatchedEntry>>,
     limit: Sleep,
-    /// `None` unless it waits.
+    /// The id of the registered waiter, or `None` while the future is not waiting.
     id: Option<u64>,
 }
 
@@ -135,7 +135,7 @@ impl Waiters {
         self.delayed_test.get()
     }
 
-    /// Has the waiters tested if the delayed test is due.
+    /// Marks the waiters for evaluation if the delayed test is due.
     pub(crate) fn advance(&self, now: Duration) {
         if self.deadline().is_some_and(|due| due <= now) {
             self.delayed_test.set(None);

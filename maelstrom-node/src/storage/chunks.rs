@@ -33,7 +33,7 @@ enum Place {
 }
 
 impl Chunks {
-    /// No chunk is found yet.
+    /// Returns the chunks of a snapshot. None of them is located yet.
     pub fn new(data: Snapshot, bytes: usize) -> Self {
         let first = Position { part: None, place: Place::first() };
         let next = (!data.is_empty()).then_some(first);
@@ -41,7 +41,7 @@ impl Chunks {
         Self { data, bytes, starts: Vec::new(), next }
     }
 
-    /// Finds one more chunk, in a time that does not depend on the others. Returns whether there was one.
+    /// Locates one more chunk, in a time that does not depend on the others. Returns whether there was one.
     pub fn find_next(&mut self) -> bool {
         let Some(start) = self.next.take() else { return false };
 

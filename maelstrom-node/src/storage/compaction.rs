@@ -22,7 +22,8 @@ use super::{
     wal_format::{Lines, SEAL},
 };
 
-/// A higher pace would save little space, and a large write would wait longer for its share.
+/// The bytes that a compaction copies for each byte that the node writes. A higher pace would save little
+/// space, and a large write would wait longer for its share of the copying.
 const PACE: u64 = 3;
 
 /// The copy is synced after the bytes of this many steps. A single sync at the end would wait for all data.
@@ -32,11 +33,11 @@ pub(super) struct Compaction<F> {
     pub(super) file: LogFile<F>,
     backlog: Backlog,
     step_bytes: u64,
-    /// The size of the batches that this process has copied,
+    /// The size of the batches that this process has copied.
     copied_bytes: u64,
-    /// how much of that is before a checkpoint,
+    /// The part of `copied_bytes` that precedes a checkpoint.
     synced_bytes: u64,
-    /// and how much has to be, for the batches that it has stored.
+    /// The value that `synced_bytes` must reach, given the batches that this process has stored.
     required_bytes: u64,
 }
 
@@ -44,9 +45,9 @@ pub(super) struct Compaction<F> {
 pub(super) struct Backlog {
     snapshot: Peekable<Box<dyn Iterator<Item = Batch> + Send + Sync>>,
     later_batches: VecDeque<String>,
-    /// The snapshot has the data of the old file's lines before this one,
+    /// The first line of the old file whose data is not in the snapshot.
     first_line: u64,
-    /// and the later batches have the data up to this one.
+    /// The line of the old file up to which the later batches have the data.
     next_line: u64,
 }
 
@@ -94,7 +95,7 @@ impl<F: DataFile> Compaction<F> {
         Ok(Some(Self::new(file, backlog, step_bytes)))
     }
 
-    /// Takes the line of the old file with this number.
+    /// Queues the old file's line with this number for copying.
     pub(super) fn add(&mut self, line: u64, batch: String) {
         self.backlog.push(line, batch);
     }
@@ -156,7 +157,7 @@ impl Backlog {
         }
     }
 
-    /// Takes the line of the old file with this number.
+    /// Queues the old file's line with this number for copying.
     pub(super) fn push(&mut self, line: u64, batch: String) {
         assert_eq!(line, self.next_line, "a compaction gets the lines of the old file in order");
         self.next_line += 1;

@@ -14,9 +14,10 @@ use crate::base::{
     limits::shortened,
 };
 
-/// Windows can lock only a file.
+/// The file that is locked in place of the directory, since Windows can lock only files.
 const LOCK_FILE: &str = "storage.lock";
-/// Freeing a gigabyte can take longer than an election timeout.
+/// The size up to which a removed file is closed on the node's own thread. Freeing a gigabyte can take longer
+/// than an election timeout.
 const MAX_QUICKLY_FREED_BYTES: u64 = 16 << 20;
 
 pub(crate) trait Directory {
@@ -70,9 +71,10 @@ pub(crate) trait DataFile: Sized {
 
 /// A directory of the file system, locked by this process.
 pub(crate) struct SystemDirectory {
-    /// As the user wrote it, for messages.
+    /// The path as the user wrote it, for messages.
     path: PathBuf,
-    /// Where that led when it was locked. The working directory or a symbolic link may have changed since.
+    /// The resolved path at the time of locking. The working directory or a symbolic link may have changed
+    /// since.
     resolved: PathBuf,
     /// Holds the lock, which the system releases when the process ends.
     handle: File,
@@ -142,7 +144,8 @@ fn create(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Returns whether an error shows that a directory is none in which a node creates others, such as another user's.
+/// Returns whether an error shows that a directory is not one in which a node creates others, such as another
+/// user's.
 fn is_closed_to_us(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem)
 }
@@ -315,7 +318,7 @@ pub(super) mod system {
         path::Path,
     };
 
-    /// Without it, a directory can't be opened.
+    /// The flag that Windows needs in order to open a directory.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
 
     /// Creates a file, which inherits the permissions of its directory.

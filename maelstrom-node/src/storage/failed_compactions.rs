@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::base::error::Error;
 
-/// The pause after a failure doubles from the first of these to the second.
+/// The first pause after a failed compaction. It doubles up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(32);
 
@@ -13,7 +13,8 @@ pub(super) struct FailedCompactions {
     pub(super) last_error: Error,
     pause: Duration,
     pause_end: Instant,
-    /// A file of this length does not wait for the pause to end, since a busy node could fill its disk meanwhile.
+    /// The file length at which a compaction is retried without waiting for the pause to end, since a busy
+    /// node could fill its disk meanwhile.
     retry_length: u64,
 }
 

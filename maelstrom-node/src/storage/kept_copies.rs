@@ -27,12 +27,13 @@ use crate::base::error::{Error, Result};
 /// The file that only the copy of a replicated service has, with what a restoration needs to know of its cluster.
 pub const COPIED_CLUSTER: &str = "cluster.json";
 
-/// The name of a copy is this and its number.
+/// The prefix of a copy's directory name, which is followed by the copy's number.
 const PREFIX: &str = "before-conversion-";
-/// The next copy, until it is complete.
+/// The directory name of a copy that is not complete yet.
 const DRAFT: &str = "before-conversion.new";
 
-/// One sync of a large file would delay those of a member's log. A line has about a mebibyte.
+/// The number of lines, of about a mebibyte each, after which the copy is synced. One sync of a large file
+/// would delay the syncs of a member's log.
 const LINES_PER_SYNC: usize = 16;
 
 /// A complete copy.
@@ -46,7 +47,7 @@ pub struct KeptCopy {
     pub time: SystemTime,
 }
 
-/// What goes into a copy.
+/// The data that goes into a backup copy.
 pub(crate) struct UnmigratedData {
     pub(crate) node: String,
     pub(crate) data: Snapshot,
@@ -117,7 +118,8 @@ impl UnmigratedData {
         Ok(draft)
     }
 
-    /// Equal data has equal lines. The comparison needs no space, so it also works on a disk that this copy has filled.
+    /// Returns whether a copy already has this data, by comparing their lines. The comparison needs no space,
+    /// so it also works on a disk that this copy has filled.
     fn is_in(&self, copy: &Path) -> io::Result<bool> {
         let Some(mut file) = read_file(&copy.join(FILE))? else { return Ok(false) };
 

@@ -6,7 +6,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::unknown_fields::{Unknown, UnknownKind};
 use crate::base::error::Error;
 
-/// The keys of a map within a value are part of a path, so there may be any number of paths.
+/// The maximum number of unread paths in a report. The keys of a map within a value are part of a path, so
+/// there could be any number.
 pub(super) const MAX_UNREAD_PATHS: usize = 1024;
 
 #[derive(Default)]
@@ -49,7 +50,8 @@ impl LoadReport {
         });
     }
 
-    /// An undo also decodes entries, but those are not of the last field.
+    /// Records that this program spells the current key differently. An undo also decodes entries, but those
+    /// don't belong to the last field.
     pub(super) fn note_spelling(&mut self, own_place: &Arc<str>) {
         if let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) {
             field.spellings.push((Arc::clone(place), Arc::clone(own_place)));

@@ -15,7 +15,7 @@ pub(crate) struct Owner {
 }
 
 impl Owner {
-    /// Refuses any other node, which would take the owner's votes and promises for its own.
+    /// Refuses any other node, which would treat the owner's votes and promises as its own.
     pub(crate) fn check(&self, id: &NodeId) -> Result<()> {
         let Self { node, file } = self;
         if node == id {

@@ -34,9 +34,10 @@
 //!
 //! # Readers that know no unused space
 //!
-//! They take the filler for an incomplete write, and remove it. But they take a stated length with bytes after it for damage. A kill can
-//! end a write between two pages, so a line's beginning is [written last](super::log_file::LogFile::append). After a power loss, they may
-//! refuse the file until this module has recovered it.
+//! Such readers treat the filler as an incomplete write, and remove it. But they treat a stated length with
+//! bytes after it as damage. A kill can end a write between two pages, so a line's beginning is [written
+//! last](super::log_file::LogFile::append). After a power loss, they may refuse the file until this module
+//! has recovered it.
 
 use std::io::{self, Read, Seek, SeekFrom};
 
@@ -47,7 +48,8 @@ pub(super) const FILLER: u8 = 0x1a;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Growth {
     pub(super) step_bytes: usize,
-    /// A longer batch is appended if it does not fit. It has so many bytes that writing them twice would cost more than the journal does.
+    /// The size of the largest batch that makes the file grow ahead. A longer batch is appended if it does
+    /// not fit, since writing its bytes twice would cost more than the file system's journal does.
     pub(super) max_batch_bytes: usize,
 }
 

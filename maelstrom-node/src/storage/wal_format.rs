@@ -125,7 +125,7 @@ pub(super) enum Unreadable {
     Io(io::Error),
 }
 
-/// What helps with a damaged file.
+/// The suggested remedy for a corrupt file.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Remedy {
     /// The damage precedes the seal, so the lines before it are no state that the node has ever had.

@@ -50,7 +50,7 @@ pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
     state: State<D::File>,
     limits: Limits,
-    /// Only a durable file has one.
+    /// The compaction in progress, if any. Only a durable file has one.
     compaction: Option<Compaction<D::File>>,
     failures: Option<FailedCompactions>,
     warning: Option<String>,
@@ -61,11 +61,11 @@ pub(crate) struct WriteAheadLog<D: Directory> {
 /// The sizes that tests shrink.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// Only a longer file is compacted.
+    /// The file length up to which no compaction begins.
     pub(super) min_file_bytes: u64,
-    /// The most by which a file may be longer than twice its data, before it is compacted.
+    /// The maximum amount by which a file may exceed twice its data before it is compacted.
     pub(super) allowance_bytes: u64,
-    /// The least that one step of a compaction writes.
+    /// The minimum number of bytes that one step of a compaction writes.
     pub(super) step_bytes: usize,
     pub(super) growth: Growth,
 }
@@ -88,7 +88,7 @@ pub(crate) struct WriteTimes {
     pub(crate) compaction: Duration,
 }
 
-/// What the next batch can rely on.
+/// The state of the log's file, which decides what must happen before the next batch is written.
 enum State<F> {
     /// There is no file, and the directory itself may not be durable.
     Missing,
@@ -107,7 +107,7 @@ struct Lines {
     is_sealed: bool,
 }
 
-/// What was found in a directory.
+/// The result of opening a directory.
 #[derive(Debug, Default)]
 pub(crate) struct Recovered {
     /// `None` without a file, or with one of version 1.
@@ -210,7 +210,8 @@ impl<D: Directory> WriteAheadLog<D> {
         }
     }
 
-    /// After an error, no copy is left that could take space from the next process.
+    /// Appends a batch to the file, and syncs it. After an error, no compaction's copy is left that could
+    /// take space from the next process.
     fn append_durably(&mut self, file: &mut LogFile<D::File>, batch: &str) -> Result<()> {
         // A compaction may have taken the last free bytes. The whole line is written again, and no sync has failed so far.
         if let Err(error) = file.append(batch) {
@@ -227,7 +228,7 @@ impl<D: Directory> WriteAheadLog<D> {
         })
     }
 
-    /// If the file can't be removed, the next compaction reports that.
+    /// Removes the copy of a compaction. If the file can't be removed, the next compaction reports that.
     fn discard_copy(&mut self) {
         self.compaction = None;
         self.directory.remove(NEW_FILE).ok();

@@ -23,7 +23,7 @@ type AnyTask = Either<HandlerTask, BoxFuture>;
 pub(crate) type PendingTask = Counted<AnyTask>;
 
 thread_local! {
-    /// `thread::current` changes a reference count, atomically.
+    /// This thread's id, cached because `thread::current` does an atomic update of a reference count.
     static THREAD_ID: ThreadId = thread::current().id();
 }
 

@@ -40,7 +40,7 @@ const WRAPPER_TASK: &str = "$replicated.task";
 /// ```
 pub struct Task<T = ()> {
     runtime: Rc<Runtime>,
-    /// Tells it from other tasks, for fingerprints.
+    /// A hash that distinguishes this task from others, for fingerprints.
     origin: u64,
     progress: Rc<RefCell<Progress<T>>>,
     abort: AbortHandle,

@@ -13,7 +13,8 @@ use std::{
 };
 
 thread_local! {
-    /// A wake from another thread is not the work of the handler that happens to run.
+    /// The number of wakes on this thread. It is per thread because a wake from another thread is not the
+    /// work of the handler that happens to run.
     static WAKES: Cell<u64> = const { Cell::new(0) };
 }
 

@@ -29,13 +29,14 @@ use crate::{
     wire::{REVISION, Report, VoteRequest},
 };
 
-/// Beyond this number, the lowest mark is dropped. It belongs to a disk that was replaced long ago.
+/// The maximum number of marks. Beyond it, the lowest mark is dropped, which belongs to a disk that was
+/// replaced long ago.
 const MAX_MARKS: usize = 32;
 
 pub(crate) struct DiskCheck {
     link: Rc<Link>,
     replica: Rc<Replica>,
-    /// `None` while this member trusts its disk.
+    /// The recovery in progress. `None` while this member trusts its disk.
     pub(crate) recovery: RefCell<Option<Recovery>>,
     marks: RefCell<Marks>,
     has_unstored_marks: Cell<bool>,
@@ -69,12 +70,12 @@ impl DiskCheck {
         self.recovery.borrow().as_ref().is_some_and(|recovery| recovery.is_disk_old)
     }
 
-    /// Whether it waits without a limit for members that don't answer.
+    /// Whether this member waits without a time limit for members that don't answer.
     pub(crate) fn is_blocked(&self) -> bool {
         self.recovery.borrow().as_ref().is_some_and(Recovery::is_blocked)
     }
 
-    /// Whether it may acknowledge a leader, although it may have forgotten a vote for a later one.
+    /// Whether this member may acknowledge a leader, although it may have forgotten a vote for a later one.
     pub(crate) fn may_follow(&self, leader: Vote) -> bool {
         self.allows(|witness| witness.vote <= leader.leader_id())
     }
@@ -86,12 +87,12 @@ impl DiskCheck {
             && !candidate.report.as_ref().is_some_and(|report| self.contradicts(&report.history))
     }
 
-    /// Whether it may campaign with a log that ends here.
+    /// Whether this member may campaign with a log that ends at this entry.
     pub(crate) fn may_campaign(&self, last: Option<LogId>) -> bool {
         !self.is_disk_old() && self.allows(|witness| witness.last <= last)
     }
 
-    /// Whether it may win this election. It must not win a term for a second time.
+    /// Whether this member may win this election. It must not win the same term twice.
     pub(crate) fn may_win(&self, own: &VoteRequest) -> bool {
         self.may_campaign(own.last) && self.allows(|witness| witness.vote < own.vote.leader_id())
     }
@@ -130,7 +131,7 @@ impl DiskCheck {
         self.link.answers(member).acknowledged.max(self.replica.last_before_own_proposals())
     }
 
-    /// Takes the marks of another member, unless they are places in another history.
+    /// Merges the marks of another member, unless they refer to another history.
     pub(crate) fn learn(&self, report: Option<&Report>) {
         let Some(report) = report else { return };
 
@@ -176,7 +177,8 @@ impl DiskCheck {
         }
     }
 
-    /// Notices an old disk, even after a recovery has ended without the witness that knew.
+    /// Compares this member's log with its own mark. That detects an old disk even after a recovery has ended
+    /// without the witness that knew of it.
     pub(crate) fn check_own_mark(&self) {
         if let Some(mark) = self.mark(self.link.id)
             && Some(mark) > self.replica.highest_log_id()

@@ -13,43 +13,45 @@ use maelstrom::NodeId;
 
 use crate::format::{LeaderId, LogId, MemberId, Members, Vote};
 
-/// How far a member has come.
+/// A member's vote and the end of its log.
 #[derive(Clone, Copy)]
 pub(crate) struct Progress {
     pub(crate) vote: LeaderId,
     pub(crate) last: Option<LogId>,
 }
 
-/// Members go by their names here. If a witness has lost its disk, its successor is all there is to ask.
+/// The state of one recovery. Members are identified by name here: if a witness has lost its disk, only its
+/// successor can be asked.
 #[derive(Default)]
 pub(crate) struct Recovery {
-    /// The voters in the most advanced log that it has heard of. An old disk has old members too.
+    /// The voters in the most advanced log that this member has heard of. An old disk has an outdated
+    /// membership too.
     voters: Vec<BTreeSet<NodeId>>,
     /// The end of that log.
     voters_at: Option<LogId>,
     answers: BTreeMap<NodeId, Answer>,
     /// By a leader and its vote at the time, the last entry for which it may have counted on this member.
     counted_until: BTreeMap<(MemberId, LeaderId), LogId>,
-    /// The witnesses whose answers it needs. `None` before the first review.
+    /// The witnesses whose answers the recovery needs. `None` before the first review.
     needed: Option<BTreeSet<NodeId>>,
     /// When a majority has first answered. Before that, nothing could be decided anyway.
     waiting_since: Option<Duration>,
     pub(crate) is_disk_old: bool,
     /// The needed witnesses that have not answered, or that are ahead and answer no more.
     pub(crate) awaited: Vec<NodeId>,
-    /// When it will do without them, if it can.
+    /// The time at which the recovery will skip the awaited witnesses, if it may.
     pub(crate) deadline: Option<Duration>,
     /// The witnesses that have not answered, and that the recovery goes on without.
     pub(crate) skipped_witnesses: Vec<NodeId>,
 }
 
 struct Answer {
-    /// The least that the witness has said, so that a busy cluster is no moving target.
+    /// The lowest progress that the witness has reported, so that a busy cluster is not a moving target.
     progress: Progress,
     last_time: Duration,
 }
 
-/// The circumstances of a review.
+/// The inputs of a review, which decides which witnesses a recovery needs.
 pub(crate) struct Review<'r> {
     pub(crate) own_name: &'r NodeId,
     pub(crate) own_last: Option<LogId>,
@@ -71,7 +73,8 @@ impl Progress {
         self.vote <= other.vote && self.last <= other.last
     }
 
-    /// Whether this has a vote or an entry that a member has made and lost. A member stores both before it sends them.
+    /// Whether this progress has a vote or an entry that a member has made and lost, which proves that its
+    /// disk is old. A member stores both before it sends them.
     pub(crate) fn proves_old(self, member: MemberId, own: Self) -> bool {
         let (_, candidate) = self.vote;
         let has_lost_vote = candidate == member && self.vote > own.vote;
@@ -111,7 +114,7 @@ impl Recovery {
         self.needed = None;
     }
 
-    /// Decides which witnesses it needs now.
+    /// Decides which witnesses the recovery needs now.
     pub(crate) fn review(
         &mut self,
         Review { own_name, own_last, contacts, now, answer_time, wait }: Review<'_>,
@@ -160,7 +163,7 @@ impl Recovery {
         self.needed.iter().flatten().filter_map(|name| Some(self.demand(name)?.vote)).max()
     }
 
-    /// Returns how far this member may have been, for all that a witness knows.
+    /// Returns the highest progress that this member may have had, according to a witness.
     fn demand(&self, witness: &NodeId) -> Option<Progress> {
         let Progress { vote, last } = self.answers.get(witness)?.progress;
 

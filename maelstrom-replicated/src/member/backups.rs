@@ -21,7 +21,7 @@ use crate::{
     timing::BACKUP_TIMEOUT,
 };
 
-/// Each backup keeps the data that has changed since it began, so their number is bounded.
+/// The maximum number of backups in progress. Each keeps the data that has changed since it began.
 const MAX_BACKUPS: usize = 4;
 
 pub(super) struct Backup {
@@ -74,7 +74,8 @@ impl Member {
         begun
     }
 
-    /// If too many are under way, the latest gives way, and its operator begins again. So the earlier ones always end.
+    /// Evicts the latest backup if too many are in progress, and its operator begins again. So the earlier
+    /// backups always complete.
     fn evict_backup_if_full(&self) {
         self.drop_backups(|backup| backup.is_fetched);
 
@@ -91,7 +92,8 @@ impl Member {
         }
     }
 
-    /// A backup alone holds all data that has changed since it began. Freeing that at once could pause the member for long.
+    /// Frees a backup in steps. A backup alone holds all data that has changed since it began, and freeing
+    /// that at once could pause the member for long.
     fn free_in_steps(&self, backup: Backup) {
         let node = Rc::clone(&self.node);
 

@@ -25,12 +25,13 @@ use crate::{
 pub(super) struct CatchUp {
     /// The witnesses whose logs it is copying.
     sources: RefCell<BTreeSet<MemberId>>,
-    /// The id in its latest vote for nobody.
+    /// The candidate id in this member's latest vote for a nonexistent member.
     last_nobody: Cell<MemberId>,
 }
 
 impl Member {
-    /// Takes the highest vote of its witnesses. A leader with a lower vote then steps down, instead of being refused for ever.
+    /// Adopts the highest vote of the witnesses. A leader with a lower vote then steps down, instead of being
+    /// refused for ever.
     pub(super) async fn catch_up_with_votes(&self, own: Progress) {
         let highest = self.disk.recovery.borrow().as_ref().and_then(Recovery::highest_vote);
 
@@ -121,7 +122,8 @@ impl Member {
         Err(Error::abort("this member no longer needs the copy"))
     }
 
-    /// A disk that is known to be old gets its entries back only from a leader.
+    /// Whether this member has to copy a witness's log. A disk that is known to be old gets its entries back
+    /// only from a leader.
     fn needs_log_of(&self, witness: &Peer, own: Progress) -> bool {
         let recovery = self.disk.recovery.borrow();
         recovery

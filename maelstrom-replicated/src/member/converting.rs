@@ -44,7 +44,8 @@ impl Member {
                 self.ask_for_program(peer);
             }
 
-            // Only the planned time counts, so that a stall of this member is not taken for the silence of another.
+            // Only the planned time counts, so that a stall of this member is not mistaken for the silence of
+            // another.
             let interval = self.clock.stretch(REVIEW_INTERVAL).min(ROUTINE_INTERVAL);
             self.node.sleep(interval).await;
 
@@ -119,7 +120,8 @@ impl Member {
         self.replica.store()
     }
 
-    /// This leader has kept its majority since `began`.
+    /// Returns the status of a voter, as it affects the migration. This leader has kept its majority since
+    /// `began`.
     fn voter_status(&self, voter: MemberId, began: Duration) -> VoterStatus {
         let known = self.known(voter);
         if known.as_ref().is_some_and(|known| known.program.is_stopping) {

@@ -44,12 +44,12 @@ use crate::{
     wire::Hello,
 };
 
-/// `None` for a node that has not answered.
+/// The latest hello of each node, or `None` for a node that has not answered.
 type Hellos = BTreeMap<NodeId, Option<Hello>>;
 
 /// The nodes that a member has heard of since its start. Only peers can add to them.
 pub(super) struct Contacts {
-    /// Empty if it joins.
+    /// The founders of the cluster. Empty if this node joins an existing one.
     founders: BTreeSet<NodeId>,
     others: BTreeSet<NodeId>,
     /// The nodes that have asked this leader to be members.
@@ -88,7 +88,8 @@ impl Contacts {
 }
 
 impl Member {
-    /// Runs for as long as the member does.
+    /// Finds or bootstraps the cluster, and keeps applying for membership when needed. Runs for as long as
+    /// the member does.
     pub(super) async fn enrol(self: &Rc<Self>) {
         self.wait_for_others().await;
         self.find_cluster().await;
@@ -239,7 +240,8 @@ impl Member {
         self.known_names().iter().map(|name| (name.clone(), hello_of(name))).collect()
     }
 
-    /// For a node without an operator. Nobody gets an error there, so it logs the obstacles.
+    /// Whether a node without an operator may bootstrap a cluster. Nobody would receive an error there, so it
+    /// logs the obstacles.
     fn may_bootstrap(&self, hellos: &Hellos) -> bool {
         if self.link.cluster().is_some() || self.contacts.borrow().founders.is_empty() || self.is_called() {
             return false;
@@ -254,13 +256,15 @@ impl Member {
         obstacles.is_empty() && self.is_first_founder()
     }
 
-    /// Only a member of an existing cluster becomes a contact without being a founder.
+    /// Whether a member of an existing cluster has contacted this node. Only such a member becomes a contact
+    /// without being a founder.
     fn is_called(&self) -> bool {
         let contacts = self.contacts.borrow();
         !contacts.others.is_subset(&contacts.founders)
     }
 
-    /// If any founder could bootstrap a cluster, two could do so at once.
+    /// Whether this node is the first founder, which alone may bootstrap. If any founder could, two could do
+    /// so at once.
     fn is_first_founder(&self) -> bool {
         self.contacts.borrow().founders.first() == Some(self.node.id())
     }

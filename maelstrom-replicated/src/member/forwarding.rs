@@ -28,7 +28,7 @@ use crate::{
     wire::{Packet, REQUESTS, Reply, Request, Ticket, payload},
 };
 
-/// What a member keeps of a request that it has sent.
+/// The memory that a member keeps for each request that it has forwarded.
 const TICKET_BYTES: usize = 64;
 
 /// The requests that this member has received, and not answered.
@@ -36,7 +36,7 @@ const TICKET_BYTES: usize = 64;
 pub(super) struct PendingRequests {
     waiting: VecDeque<(Client, Raw)>,
     waiting_bytes: usize,
-    /// All of these were sent to `instance`.
+    /// The forwarded requests, all of which were sent to `instance`.
     sent: BTreeMap<Ticket, Client>,
     sent_bytes: usize,
     /// The latest one-way messages with a `msg_id`, which a host gives to all. They don't count towards the
@@ -55,7 +55,8 @@ struct Client {
 }
 
 impl PendingRequests {
-    /// Small requests may exceed the count. Otherwise long polls could keep out the write that they wait for.
+    /// Whether the limits on pending requests are reached. Small requests may exceed the limit on their
+    /// count, since long polls could otherwise keep out the write that they wait for.
     fn is_full(&self, limits: &Limits) -> bool {
         let counted = if self.sent_bytes < limits.waiting_bytes { 0 } else { self.sent.len() };
         self.waiting.len() + counted >= limits.requests

@@ -25,7 +25,7 @@ use crate::{
     },
 };
 
-/// A leader is slow only if it loses this many comparisons in a row.
+/// The number of speed comparisons that a leader must lose in a row to count as slow.
 const COMPARISONS: u32 = 3;
 /// Each comparison pauses the service for about one commit, so comparisons are at least the time of this many commits apart.
 const COMPARISON_SPACING: u32 = 10;
@@ -36,7 +36,8 @@ struct Successor {
 }
 
 impl Member {
-    /// Runs for as long as this member leads.
+    /// Hands the leadership over whenever another member would be a better leader. Runs for as long as this
+    /// member leads.
     pub(super) async fn manage_leadership(self: &Rc<Self>) {
         loop {
             if let Some(reason) = self.reason_to_hand_over() {
@@ -91,7 +92,7 @@ impl Member {
         }
     }
 
-    /// Waits for as long as there is none.
+    /// Returns a successor, and waits for as long as there is none.
     async fn choose_successor(self: &Rc<Self>, reason: Reason) -> Successor {
         if reason != Reason::Slow {
             return self.fastest_suitable_voter(reason, 0).await;
@@ -120,7 +121,7 @@ impl Member {
         }
     }
 
-    /// The voters measure the commit of this many bytes.
+    /// Returns the suitable voter that first finishes measuring a commit of this many bytes.
     async fn fastest_suitable_voter(self: &Rc<Self>, reason: Reason, bytes: usize) -> Successor {
         let began = self.node.now();
         let goal = Some(self.applied_index());
@@ -151,7 +152,7 @@ impl Member {
         }
     }
 
-    /// Returns only if the successor has not got ready.
+    /// Transfers the leadership to the successor. Returns only if the successor has not become ready.
     async fn hand_over(self: &Rc<Self>, Successor { peer, commit_time }: &Successor, reason: Reason) {
         // The successor may have a sync under way before the one for its election. Its own announcement then replaces this factor.
         let factor = factor_for(commit_time.saturating_mul(2), ELECTION_TIMEOUT.start);

@@ -25,7 +25,8 @@ use crate::{
     wire::{Packet, REPLIES, Reply, payload},
 };
 
-/// An instance ends after this many checks in a row without a quorum. By then another instance may run.
+/// The number of consecutive checks without a quorum after which an instance ends. By then another instance
+/// may be running.
 const QUORUM_MISSES: u32 = 4;
 
 impl Member {
@@ -96,13 +97,15 @@ impl Member {
         }
     }
 
-    /// Leaves time to hand over. If no other member is fit, this one tries again.
+    /// Gives up running the service after an error, and leaves time for a handover. If no other member is
+    /// fit, this one tries again.
     async fn resign(&self, error: &Error) {
         self.report_unfit(error);
         self.node.sleep(self.clock.stretch(ELECTION_TIME)).await;
     }
 
-    /// Counts the checks without a quorum, and not the time, because the member's own slow step is no isolation.
+    /// Fails once this leader has lost its quorum. It counts failed checks rather than time, because the
+    /// member's own slow step does not mean that it is isolated.
     async fn isolation(&self) -> Result<Infallible> {
         let mut misses = 0;
 
@@ -126,7 +129,8 @@ impl Member {
         self.clock.time_step();
     }
 
-    /// One batch is on its way at a time, and all that happens meanwhile goes into the next.
+    /// Runs one instance of the service, and commits its batches. One batch is in flight at a time, and all
+    /// output meanwhile goes into the next.
     async fn run_instance(self: &Rc<Self>, id: InstanceId, mut is_resuming: bool) -> Result<Infallible> {
         let signal = self.with_instance(|instance| Arc::clone(&instance.signal));
         let mut in_flight: Option<LocalBoxFuture<'_, Result<Held>>> = None;
@@ -286,7 +290,7 @@ impl Member {
     }
 }
 
-/// Without a future, it waits for ever.
+/// Returns the given future, or one that never completes.
 fn if_any<F: Future>(future: Option<F>) -> Either<F, std::future::Pending<F::Output>> {
     future.map_or_else(|| Either::Right(pending()), Either::Left)
 }

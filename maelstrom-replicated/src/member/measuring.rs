@@ -20,7 +20,8 @@ use crate::{
 };
 
 impl Member {
-    /// Does not wait for the answer, which shows in [`known`](Self::known).
+    /// Asks a member to measure its commit time. Does not wait for the answer, which appears in
+    /// [`known`](Self::known).
     pub(super) fn ask_for_measurement(self: &Rc<Self>, peer: Peer, bytes: usize) {
         let asked = self.node.now();
 
@@ -68,7 +69,7 @@ impl Member {
         matches!(select(pin!(self.time_commit(bytes)), self.node.sleep(limit)).await, Either::Left(_))
     }
 
-    /// Waits for as long as no majority answers.
+    /// Measures the time of one commit. Waits for as long as no majority answers.
     async fn time_commit(&self, bytes: usize) -> Duration {
         let began = self.node.now();
         let voters = self.raft.members().voters;

@@ -54,7 +54,7 @@ impl Member {
         self.clock.forget_delays();
     }
 
-    /// Follows the end of an instance, whose migration may have failed after a long step.
+    /// Called after the end of an instance, whose migration may have failed after a long step.
     pub(super) async fn end_failed_migration(&self) {
         if self.is_migrating.get() {
             self.node.sleep(NEXT_STEP).await;

@@ -78,7 +78,7 @@ pub(crate) struct Member {
     catch_up: CatchUp,
     raft: Consensus,
     service: Service,
-    /// Only a leader has one.
+    /// The running instance of the service. Only a leader has one.
     instance: RefCell<Option<Instance>>,
     pending: RefCell<PendingRequests>,
     request_arrived: Signal,
@@ -203,7 +203,7 @@ impl Member {
         self.raft.observe_changes(track).await;
     }
 
-    /// During a change, these are the voters both before and after it.
+    /// Returns the other voters. During a membership change, these are the voters both before and after it.
     fn other_voters(&self) -> Vec<Peer> {
         let members = self.raft.members();
         let is_other_voter =
@@ -218,7 +218,7 @@ impl Member {
         self.known_commit.get().saturating_sub(self.applied_index())
     }
 
-    /// Whether it has neither heard of a leader nor taken part in an election for this long.
+    /// Whether this member has neither heard from a leader nor taken part in an election for this long.
     fn has_had_no_leader_for(&self, time: Duration) -> bool {
         self.raft.silence() > time && !self.clock.is_recent(Some(self.voted_at.get()), time)
     }

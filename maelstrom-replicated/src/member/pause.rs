@@ -8,7 +8,8 @@ use crate::{link::Peer, runtime::Signal, wire::Packet};
 #[derive(Default)]
 pub(super) struct Pause {
     is_on: Cell<bool>,
-    /// A pause lasts for a few round trips, and each member limits its unanswered requests.
+    /// The requests that wait for the pause to end. They need no limit here: a pause lasts for a few round
+    /// trips, and each member limits its unanswered requests.
     pub(super) packets: RefCell<Vec<(Peer, Packet)>>,
     pub(super) ended: Signal,
 }
@@ -31,7 +32,8 @@ impl Pause {
         self.is_on() || !self.packets.borrow().is_empty()
     }
 
-    /// Only the task that runs the service may wait here, because the signal wakes one task.
+    /// Waits until the pause ends. Only the task that runs the service may call this, because the signal
+    /// wakes one task.
     pub(super) async fn end(&self) {
         while self.is_on() {
             self.ended.wait().await;

@@ -14,12 +14,12 @@ use crate::{
     wire::{MIN_REVISION, Measurement, Program, Report},
 };
 
-/// What another member has said last.
+/// The latest report of another member about its program.
 #[derive(Clone, Default)]
 pub(super) struct Known {
     pub(super) program: Program,
     pub(super) heard_at: Duration,
-    /// With the time at which this member has asked for it.
+    /// The member's measurement, with the time at which this member asked for it.
     pub(super) measurement: Option<(Duration, Measurement)>,
 }
 
@@ -54,7 +54,7 @@ impl Member {
         self.programs.borrow().get(&member).cloned()
     }
 
-    /// Returns the report that a member owes, unless that member is too old.
+    /// Returns the report that a member must send, or an error if that member's protocol revision is too old.
     pub(super) fn require_report<'r>(
         &self,
         sender: &NodeId,
@@ -80,7 +80,8 @@ impl Member {
         }
     }
 
-    /// Does not wait for the answer, which shows in [`known`](Self::known).
+    /// Asks a member about its program. Does not wait for the answer, which appears in
+    /// [`known`](Self::known).
     pub(super) fn ask_for_program(self: &Rc<Self>, peer: Peer) {
         self.spawn(async move |member| {
             if let Ok(response) = member.link.exchange_reports(&peer, member.own_report()).await

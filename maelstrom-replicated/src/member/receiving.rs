@@ -19,7 +19,7 @@ use crate::{
 };
 
 impl Member {
-    /// An error becomes the reply.
+    /// Handles one message. An error becomes the reply.
     pub(crate) fn receive(self: &Rc<Self>, message: &RawMessage<'_>) -> Result<()> {
         if !message.kind().starts_with(PREFIX) {
             return self.accept(message);
@@ -193,7 +193,7 @@ impl Member {
         Ok(response)
     }
 
-    /// Fails unless the message is for this very disk.
+    /// Returns the sender of a message. Fails unless the message is addressed to this disk's member id.
     fn sender_of(&self, message: &RawMessage<'_>) -> Result<Peer> {
         let Route { cluster, from, to } = message.body.payload.field("route")?;
 

@@ -127,7 +127,7 @@ impl Member {
         }
     }
 
-    /// Gives the recovery some news, if there is one, and lets it decide again whom it needs.
+    /// Updates the recovery, if there is one, and lets it decide again which witnesses it needs.
     fn review(&self, note: impl FnOnce(&mut Recovery)) {
         if let Some(recovery) = &mut *self.disk.recovery.borrow_mut() {
             note(recovery);

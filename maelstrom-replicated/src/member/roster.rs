@@ -17,10 +17,11 @@ use crate::{
     timing::{ABSENCE_TIMEOUT, CATCH_UP_TIME, LEARNER_TIMEOUT, POLL_INTERVAL, REVIEW_INTERVAL},
 };
 
-/// Absent voters are removed only down to this number, or to that of the founders.
+/// The number of voters below which absent voters are not removed. The number of founders is such a minimum
+/// too.
 const MIN_VOTERS: usize = 3;
 
-/// What a leader remembers from round to round.
+/// The state that a leader keeps between its reviews of the membership.
 #[derive(Default)]
 struct Watch {
     /// When it has first seen each member in the list.
@@ -119,7 +120,8 @@ impl Member {
         has_caught_up.then(|| Change::SetVoters(&members.voters_without(name) | &[id].into()))
     }
 
-    /// A node of a test leaves without a word. A real one may only be restarting, and its disk may be needed next.
+    /// Whether an absent voter may be removed, which it never is in a real deployment. A node in a test
+    /// leaves without notice. A real one may only be restarting, and its disk may be needed next.
     fn can_spare_one_of(&self, voters: &BTreeSet<MemberId>) -> bool {
         let founders = self.link.cluster().map_or(0, |cluster| cluster.founders.len());
 

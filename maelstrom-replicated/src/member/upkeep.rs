@@ -15,11 +15,11 @@ use crate::{
     timing::{CATCH_UP_TIME, UPKEEP_INTERVAL},
 };
 
-/// At this multiple of its limit, the log is shortened even though a slow member still needs it.
+/// The multiple of its size limit at which the log is compacted even though a slow member still needs it.
 const LOG_SLACK: usize = 8;
 
 impl Member {
-    /// Stops the node if it can't go on as a member.
+    /// Runs the periodic disk maintenance. Stops the node if it can't continue as a member.
     pub(super) async fn keep_up(&self) {
         let error = match select(pin!(self.raft.failure()), pin!(self.tidy())).await {
             Either::Left((error, _)) | Either::Right((Err(error), _)) => error,
@@ -54,7 +54,8 @@ impl Member {
         }
     }
 
-    /// The log saves a member that was briefly away a snapshot, so it may be longer where the data is larger.
+    /// Compacts the Raft log. The log spares a member that was briefly away a snapshot transfer, so it may be
+    /// longer if the data is larger.
     async fn shorten_log(&self) -> Result<()> {
         let log = self.node.storage().part(LOG);
         let bytes = wrapper::part_bytes(log);

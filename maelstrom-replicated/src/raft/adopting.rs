@@ -9,7 +9,8 @@ use crate::{
     wire::{Append, Appended, Entries, Handover, VoteRequest},
 };
 
-/// No member has this id or a higher one. So within a term, a vote for it outranks the votes for all members.
+/// A candidate id that no member has, and that is higher than all member ids. So within a term, a vote for it
+/// outranks the votes for all members.
 pub(crate) const NOBODY: MemberId = 1 << 52;
 
 impl Consensus {

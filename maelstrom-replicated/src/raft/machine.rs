@@ -19,7 +19,7 @@ use crate::{
 #[derive(Clone)]
 pub(super) struct Machine {
     replica: Rc<Replica>,
-    /// What openraft takes for the last snapshot. The replica has stored at least that much.
+    /// The metadata of what openraft regards as the last snapshot. The replica has stored at least that much.
     snapshot: Rc<RefCell<Option<SnapshotMetaOf<Types>>>>,
 }
 

@@ -105,7 +105,8 @@ impl Consensus {
         Ok(Progress::new(own.vote, own.last))
     }
 
-    /// openraft's metrics lack the id of the last entry, but the answer to a pre-vote without a candidate has it.
+    /// Returns this member's vote and last entry. openraft's metrics lack the id of the last entry, but the
+    /// answer to a pre-vote without a candidate has it.
     async fn own_state(&self) -> Result<VoteResponse> {
         self.on_pre_vote(VoteRequest::default()).await
     }
@@ -139,7 +140,7 @@ impl Consensus {
         Some((*self.0.metrics().borrow_watched().replication.as_ref()?.get(&member)?)?.index)
     }
 
-    /// Waits until [`led_term`](Self::led_term) is another.
+    /// Waits until [`led_term`](Self::led_term) differs from `term`.
     pub(crate) async fn led_term_leaves(&self, term: Option<u64>) {
         let mut changes = self.0.server_metrics();
 
@@ -257,7 +258,8 @@ impl Consensus {
     }
 }
 
-/// Every error is indefinite, since a failed write may still commit.
+/// Awaits a call of openraft, and converts its error. Every error is indefinite, since a failed write may
+/// still commit.
 async fn ask<T, E: Into<RaftFailure>>(call: impl Future<Output = Result<T, E>>) -> Result<T> {
     quietly(Box::pin(call)).await.map_err(|error| Error::timeout(error.into()))
 }

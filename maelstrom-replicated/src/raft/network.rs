@@ -147,7 +147,8 @@ impl Connection {
         RefMut::map(self.link.peers.borrow_mut(), |peers| peers.answers_mut(self.peer.id))
     }
 
-    /// Fails once the log after this append has to go. openraft keeps the log for a stream until that stream fails.
+    /// Waits, and fails once the log entries after this append have to be purged. openraft keeps the log for
+    /// a replication stream until that stream fails.
     async fn until_overdue(&self, append: &Append) -> Result<Appended> {
         // A heartbeat has to reach even a member that is far behind.
         if append.entries.is_empty() {

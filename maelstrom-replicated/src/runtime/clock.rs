@@ -23,7 +23,8 @@ use crate::{
 
 /// The instant at which a node starts. It is far from zero, so that subtracting a duration can't underflow.
 const START: Duration = Duration::from_hours(24);
-/// How much one step can multiply the slowdown. The process may only have been suspended during that step.
+/// The maximum factor by which one slow step can raise the slowdown. The process may only have been suspended
+/// during that step.
 const MAX_RISE_BY_STEP: u32 = 8;
 
 pub(crate) struct Clock {

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::wire::Ticket;
 
-/// A packet that more later ones have overtaken counts as lost.
+/// The size of the deduplication window. A packet that more than this many later ones have overtaken counts
+/// as lost.
 const WINDOW: usize = 1024;
 
-/// The packets of each start of a member. After a rollback of its disk, a later start can have a lower number.
+/// The packets seen from each start of a member. After a rollback of its disk, a later start can have a lower
+/// number.
 #[derive(Default)]
 pub(super) struct SeenPackets(BTreeMap<u64, Window>);
 

@@ -11,12 +11,12 @@ thread_local! {
     static IS_SILENCED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether this thread is in [`silenced`](super::silenced), or works for one that is.
+/// Whether this thread is in [`silenced`](super::silenced), or does work for a thread that is.
 pub fn is_silenced() -> bool {
     IS_SILENCED.get()
 }
 
-/// Sets whether this thread is silenced, until it is dropped.
+/// A guard that sets whether this thread is silenced, and restores the setting when it is dropped.
 pub(super) struct Silence {
     outer: bool,
 }
@@ -33,7 +33,7 @@ impl Drop for Silence {
     }
 }
 
-/// The settings of a thread.
+/// A copy of a thread's logging settings.
 pub(crate) struct Inherited {
     is_silenced: bool,
     panic_sites: Option<PanicSites>,

@@ -11,15 +11,15 @@ thread_local! {
     static CURRENT: RefCell<Option<PanicSites>> = const { RefCell::new(None) };
 }
 
-/// A set of places in the source. Its clones share it.
+/// A shared set of the source locations of panics. Clones refer to the same set.
 #[derive(Clone, Debug, Default)]
 pub struct PanicSites(Arc<Mutex<BTreeSet<String>>>);
 
-/// Gives a thread its earlier set back when it is dropped.
+/// A guard that restores the thread's previous set when it is dropped.
 struct Outer(Option<PanicSites>);
 
 impl PanicSites {
-    /// Makes it the set of this thread, and of those that work in its place, during `work`.
+    /// Runs `work` with this set as the current one, on this thread and on the threads that do work for it.
     pub fn during<T>(&self, work: impl FnOnce() -> T) -> T {
         let _outer = Outer(CURRENT.replace(Some(self.clone())));
         work()
@@ -31,7 +31,7 @@ impl PanicSites {
         CURRENT.try_with(|current| current.borrow().clone()).ok()?
     }
 
-    /// Adds a place. Returns whether it is new.
+    /// Adds a source location. Returns whether it is new.
     pub fn insert(&self, location: String) -> bool {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(location)
     }

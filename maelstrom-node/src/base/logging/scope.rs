@@ -14,7 +14,7 @@ thread_local! {
 /// Prints the events that belong to no node. Only a program has it.
 static PRINT: OnceLock<fn(String)> = OnceLock::new();
 
-/// Decides where this thread's events go, until it is dropped.
+/// A guard that decides where this thread's log events go, until it is dropped.
 pub(crate) struct Scope {
     outer: Option<Rc<dyn NodeLog>>,
     #[cfg(feature = "tracing")]
@@ -50,7 +50,8 @@ impl Drop for Scope {
     }
 }
 
-/// Takes the events of all threads, unless the user has a logger or a subscriber. Those of no node go to `print`.
+/// Installs a global logger and subscriber, unless the user has set their own. Events that belong to no node
+/// go to `print`.
 pub(crate) fn install_for_program(print: fn(String)) {
     PRINT.get_or_init(|| print);
     #[cfg(feature = "log")]

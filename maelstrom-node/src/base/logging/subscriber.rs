@@ -55,7 +55,8 @@ struct Span {
 
 struct Entered {
     span: Id,
-    /// A task may stay in a span while it waits. Other nodes of the thread are not in it.
+    /// The node that entered the span. A task may stay in a span while it is suspended, but other nodes on
+    /// the thread are not in that span.
     node: Option<NodeAddress>,
 }
 

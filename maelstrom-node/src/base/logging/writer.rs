@@ -13,7 +13,7 @@ pub fn writer() -> Writer {
 /// Writes lines to the log of the node that is running on this thread, or to stderr if none is. Made by [`writer`].
 #[derive(Debug)]
 pub struct Writer {
-    /// The pieces of a line that has not ended.
+    /// The buffered beginning of a line that has no newline yet.
     pending: Vec<u8>,
 }
 

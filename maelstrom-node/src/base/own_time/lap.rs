@@ -14,9 +14,11 @@ use std::{
 use super::{Scheduling, thread_cpu_time};
 use crate::base::proc_fs;
 
-/// A lap that is younger goes on in place of a new one, which takes several system calls.
+/// A running measurement that is younger than this is reused, since beginning a new one takes several system
+/// calls.
 const PRECISION: Duration = Duration::from_millis(10);
-/// With a processor to spare, this many offers to give it away take a fraction of [`PRECISION`].
+/// The number of times that the thread yields to test for a busy machine. With an idle CPU, that takes a
+/// fraction of [`PRECISION`].
 const OFFERS: usize = 100;
 
 thread_local! {
@@ -39,12 +41,12 @@ impl Lap {
             return;
         }
 
-        // The real time comes last, so that a delay in between is not taken for the thread's own.
+        // The real time comes last, so that a delay in between is not mistaken for the thread's own.
         let (cpu_time, starved, sleeps) = (thread_cpu_time(), starved(), sleeps());
         CURRENT.set(Some(Self { cpu_time, starved, sleeps, began: Instant::now() }));
     }
 
-    /// Returns this thread's own part of the time until `now`, if it has begun a measurement.
+    /// Returns the time until `now` excluding scheduler delay, if this thread has begun a measurement.
     pub(crate) fn own_time(now: Instant) -> Option<Duration> {
         let lap = CURRENT.get()?;
         let real_time = now - lap.began;
@@ -57,7 +59,7 @@ impl Lap {
 
         Some(match starved().zip(lap.starved) {
             Some((after, before)) => real_time.saturating_sub(after.saturating_sub(before)),
-            // Nothing tells a wait for a processor from a sleep.
+            // Without `/proc`, scheduler delay can't be distinguished from sleeping.
             None if is_machine_busy() => cpu_time,
             None => real_time,
         })

@@ -19,17 +19,17 @@ pub use self::{
     work::{Helper, WorkTime, process_cpu_time, thread_cpu_time},
 };
 
-/// What the scheduler has done with a thread since its start.
+/// The scheduler's statistics for a thread, since its start.
 #[derive(Clone, Copy, Debug)]
 pub struct Scheduling {
-    /// The time for which it has run.
+    /// The time for which the thread has run on a CPU.
     pub running: Duration,
-    /// The time for which it was ready, but did not run.
+    /// The time for which the thread was runnable, but waited for a CPU.
     pub starved: Duration,
 }
 
 impl Scheduling {
-    /// Reads it from the thread's folder in `/proc`. Only Linux has one.
+    /// Reads the statistics from the thread's folder in `/proc`, which only Linux has.
     pub fn of(thread: &Path) -> Option<Self> {
         // Three numbers of at most 20 digits.
         let mut line = [0; 64];

@@ -4,34 +4,37 @@ use std::{path::Path, time::Duration};
 
 use crate::base::proc_fs;
 
-/// The real time between two looks at the others. Most waits end before the first.
+/// The real time between two samples of the other threads' activity. Most waits end before the first sample.
 const INTERVAL: Duration = Duration::from_millis(200);
-/// Real time divided by this counts in any case, so that a wait for a process that is stopped for good ends.
+/// At least the real time divided by this factor always counts, so that a wait for a permanently stopped
+/// process ends.
 const MAX_SLOWDOWN: u32 = 30;
 /// The unit of CPU time in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
 
-/// Counts real time while the others sleep or wait for something, and their CPU time while they want a processor.
+/// Measures a wait for other threads or processes. It counts real time while they sleep or block, and their
+/// CPU time while they are runnable.
 #[derive(Debug, Default)]
 pub struct Wait {
-    /// Up to the last look.
+    /// The time that was counted up to the last sample.
     counted: Duration,
-    /// The real time since then.
+    /// The real time since the last sample.
     recent: Duration,
     cpu_time: Option<Duration>,
 }
 
-/// What some threads are doing.
+/// A sample of the activity of some threads.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Activity {
-    /// Whether one of them runs, or would if the system let it.
+    /// Whether one of the threads is running, or is ready to run.
     pub wants_processor: bool,
     /// The CPU time of all its threads together, so far.
     pub cpu_time: Duration,
 }
 
 impl Wait {
-    /// Adds real time. Now and then it calls `look`, and if that can't tell, all of the time counts.
+    /// Adds elapsed real time. Calls `look` at intervals to sample the activity. If that returns `None`, all
+    /// of the time counts.
     pub fn add(&mut self, real_time: Duration, look: &dyn Fn() -> Option<Activity>) {
         self.recent += real_time;
         if self.recent < INTERVAL {
@@ -58,7 +61,8 @@ impl Wait {
 }
 
 impl Activity {
-    /// Reads that of a thread from its folder in `/proc`. The folder of a process has the CPU time of all its threads.
+    /// Reads the activity of a thread from its folder in `/proc`. The folder of a process has the CPU time of
+    /// all its threads.
     pub fn of(folder: &Path) -> Option<Self> {
         let fields = proc_fs::stat_fields(folder)?;
         let fields: Vec<&str> = fields.split(' ').collect();
@@ -71,7 +75,8 @@ impl Activity {
         Some(Self::in_state(fields[0], cpu_time))
     }
 
-    /// Takes a state as `ps` prints it: ready, stopped, or held by a debugger.
+    /// Returns the activity for a process state as `ps` prints it. A thread wants a CPU if it is runnable,
+    /// stopped, or held by a debugger.
     pub fn in_state(state: &str, cpu_time: Duration) -> Self {
         Self { wants_processor: state.starts_with(['R', 'T', 't']), cpu_time }
     }

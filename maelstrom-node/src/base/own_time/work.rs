@@ -7,13 +7,14 @@ use std::{cell::Cell, ops::Add, time::Duration};
 use rustix::time::{ClockId, clock_gettime};
 
 thread_local! {
-    /// The CPU time of others for which this thread has waited.
+    /// The CPU time that other threads and processes have used while this thread waited for them.
     static DELEGATED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
-/// A reading of a thread's clock of work: the time that it would have taken on an idle machine, without its sleeps.
+/// A reading of a thread's work clock: the time that its work would have taken on an idle machine, excluding
+/// sleeps.
 ///
-/// It is not that of the process, which tests share.
+/// The clock is per thread, since tests share the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct WorkTime(Duration);
 
@@ -29,13 +30,13 @@ impl WorkTime {
         Self(thread_cpu_time() + DELEGATED.get())
     }
 
-    /// Returns the work that is left until then.
+    /// Returns the work time that remains until this reading.
     pub fn remaining(self) -> Duration {
         self.0.saturating_sub(Self::now().0)
     }
 
-    /// Advances the clock of this thread to a reading of another. Threads that do so whenever one has waited for the other can
-    /// share a deadline, and what they do side by side counts once.
+    /// Advances this thread's clock to a reading from another thread. If threads do so whenever one has
+    /// waited for the other, they can share a deadline, and their parallel work counts once.
     pub fn catch_up(self) {
         delegate(self.remaining());
     }
@@ -50,7 +51,8 @@ impl Add<Duration> for WorkTime {
 }
 
 impl Helper {
-    /// Advances the clock of this thread by what is new of the helper's whole CPU time.
+    /// Advances this thread's clock by the CPU time that the helper has used since the last call. `cpu_time`
+    /// is the helper's total.
     pub fn charge(&self, cpu_time: Duration) {
         delegate(cpu_time.saturating_sub(self.charged.replace(cpu_time)));
     }

@@ -29,7 +29,7 @@ const SPARE_OF_REPLY: &str = "$value";
 /// Returns whether a message without fields is read as a type's `null` rather than its `{}`, if it can be read.
 pub(crate) type EmptyIsNull = fn() -> Option<bool>;
 
-/// The place of a flattened value among the fields of its message.
+/// Describes where a flattened value goes among the fields of its message.
 #[derive(Clone, Copy, Debug)]
 pub struct Place<'p> {
     /// The name of its spare field.
@@ -168,7 +168,8 @@ fn fields_of<'j>(json: &'j SplitJson, spare: &'static str, empty_is_null: EmptyI
     fields.unwrap_or_else(|| Fields::from_iter([(spare.into(), json.whole())]))
 }
 
-/// The field is often the tag of an enum, which its author can't rename.
+/// Returns the error for a reserved field name in a reply. The field is often the tag of an enum, which its
+/// author can't rename.
 #[cold]
 fn reserved_in_reply<E: serde::ser::Error>(name: &str) -> E {
     E::custom(format_args!(
@@ -212,7 +213,7 @@ pub fn declared_names<T: DeserializeOwned>() -> &'static [&'static str] {
     declared_type::<T>().names
 }
 
-/// Returns what a type tells its deserializer.
+/// Returns the names of the fields or variants that a type passes to its deserializer.
 pub(crate) fn declared_type<T: DeserializeOwned>() -> DeclaredType {
     let mut declared = DeclaredType::default();
     // This always fails, after the type has said what it expects.

@@ -10,7 +10,8 @@ use serde::{
     ser::{self, Error as _},
 };
 
-/// Serializes like its value, unless that would be read back as another: infinity, NaN, or `Some(None)`.
+/// A wrapper that serializes like its value, but fails for values that would be read back as something else:
+/// infinity, NaN, or `Some(None)`.
 pub(crate) struct Lossless<'v, T: ?Sized> {
     value: &'v T,
     null: Null,
@@ -23,12 +24,12 @@ pub struct LosslessSerializer<S> {
     null: Null,
 }
 
-/// What a reader makes of a `null` at some position.
+/// How a `null` at the current position would be deserialized.
 #[derive(Clone, Copy, Debug)]
 enum Null {
-    /// What was written.
+    /// As the value that was written.
     Itself,
-    /// `None`, although this is within a `Some` of the named type.
+    /// As `None`, although this position is within a `Some` of the named type.
     OuterNone(&'static str),
     /// The user's own function decides, here and further within.
     Custom,
@@ -48,7 +49,8 @@ impl<T: Serialize + ?Sized> Serialize for Lossless<'_, T> {
 }
 
 impl<S> LosslessSerializer<S> {
-    /// Returns a serializer for a field with its own encoding, which may well tell `Some(None)` from `None`.
+    /// Returns a serializer for a field with its own encoding, which may well distinguish `Some(None)` from
+    /// `None`.
     pub(super) fn custom(inner: S) -> Self {
         Self { inner, null: Null::Custom }
     }
@@ -246,7 +248,8 @@ impl<S: ser::SerializeMap> ser::SerializeMap for LosslessSerializer<S> {
     }
 }
 
-/// Adds what to do to the error of a key that JSON can't have. Only its text tells it from an error of the key's own.
+/// Adds a suggested fix to the error for a map key that JSON can't represent. Only its text distinguishes
+/// that error from one of the key's own `Serialize`.
 #[cold]
 fn with_remedy<E: ser::Error>(error: E, key_type: &str) -> E {
     if error.to_string() != "key must be a string" {

@@ -193,7 +193,7 @@ impl<'m> RawMessage<'m> {
         }
     }
 
-    /// Reads any line, or says what is wrong with it.
+    /// Parses any line with `serde_json`, or returns an error that says what is wrong with it.
     pub(super) fn parse(&mut self, line: &'m str) -> Result<(), Error> {
         let mut json = serde_json::Deserializer::from_str(line);
         let is_complete = json.deserialize_map(MessageVisitor(self)).map_err(unreadable)?;
@@ -201,7 +201,8 @@ impl<'m> RawMessage<'m> {
         if is_complete { Ok(()) } else { Err(Error::malformed_request(INCOMPLETE)) }
     }
 
-    /// Passes a copy of the message to `receive` whose type lacks this prefix, also as JSON.
+    /// Calls `receive` with a copy of the message from whose type this prefix is removed, in the raw JSON of
+    /// the type too.
     pub(crate) fn without_prefix<R>(
         &self,
         prefix: &str,

@@ -9,7 +9,7 @@ use serde_json::ser::Formatter;
 use super::{plain_len, refuse_reserved_key};
 use crate::base::error::{Error, Result};
 
-/// The number of lists and objects around a value beyond which the parser gives up.
+/// The maximum nesting depth of lists and objects that `serde_json` parses.
 pub(super) const MAX_LEVELS: usize = 127;
 
 /// Writes `null` for each raw value.

@@ -7,7 +7,7 @@ use std::cell::Cell;
 use serde::ser::Error as _;
 use serde_json::{Error, Result};
 
-/// The writer looks at the limit only from this length on.
+/// The writer checks the size limit only once the text has reached this length.
 pub(super) const UNCHECKED_BYTES: usize = 64 << 10;
 
 thread_local! {
@@ -18,7 +18,8 @@ thread_local! {
 /// A guard that restores the previous limit, also after a panic.
 struct Scope(usize);
 
-/// Writes into an empty buffer. Returns whether the text has fitted; otherwise the buffer has some part of it.
+/// Serializes into an empty buffer, up to a size limit. Returns whether the text has fitted. If not, the
+/// buffer holds a truncated text.
 pub(crate) fn write_within(
     limit: usize,
     text: &mut Vec<u8>,

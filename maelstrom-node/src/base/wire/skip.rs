@@ -1,6 +1,7 @@
 //! Skips a JSON value that has no white space, and checks its syntax on the way.
 //!
-//! Each function returns the text after what it names. `None` means that the text is invalid, or only that `serde_json` has to decide.
+//! Each function returns the text after the token that it is named after. `None` means that the text is
+//! invalid, or only that `serde_json` has to decide.
 
 #![expect(clippy::inline_always, reason = "a call costs more than most tokens do")]
 

@@ -24,7 +24,7 @@ pub(crate) const ERROR_STATUSES: [(&str, &str); 12] = [
     ("504", "No reply has come. The request may take effect, so retry only with the same key."),
 ];
 
-/// All that a caller learns of a crash.
+/// The error text that an HTTP caller gets for a crash, in place of the real one.
 const CRASH_TEXT: &str = "the request has failed, and may have taken effect; the service's log has the cause";
 
 /// A reply of a node, or an error in the same form.
@@ -39,7 +39,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The status of a request that a client may not send.
+    /// The HTTP status for a request that a client may not send.
     pub const FORBIDDEN: &str = "403 Forbidden";
 
     /// Passes on the body of a node's reply.
@@ -67,7 +67,7 @@ impl Answer {
         }
     }
 
-    /// Says that a one-way message is on its way.
+    /// Returns the response that acknowledges a one-way message.
     pub fn sent() -> Self {
         Self { status: "202 Accepted", json: "{}".to_owned(), code: None }
     }
@@ -80,7 +80,7 @@ impl Answer {
         Self { status: status_of(code), json, code: Some(code) }
     }
 
-    /// Refuses what a client may not send.
+    /// Returns the response for a request that a client may not send.
     pub fn forbidden(text: impl Display) -> Self {
         Self::error(ErrorCode::NotSupported, text).with_status(Self::FORBIDDEN)
     }
@@ -91,7 +91,8 @@ impl Answer {
         Self::error(ErrorCode::MalformedRequest, text).with_status("413 Content Too Large")
     }
 
-    /// Returns what a caller over HTTP may see. Of a crash that is only the detail of a typed error, and `log` gets the whole body.
+    /// Returns the response with the details that an HTTP caller may not see removed. Of a crash, only the
+    /// detail of a typed error remains, and `log` gets the whole body.
     ///
     /// The text of a crash can quote any stored data, or a panic. The runtime gives all such texts this code.
     #[must_use]

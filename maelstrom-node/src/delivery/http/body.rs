@@ -22,11 +22,11 @@ pub type Fields<'t> = BTreeMap<String, RawJson<'t>>;
 /// Why a client may not send a request.
 #[derive(Debug)]
 pub enum BadCall {
-    /// The call is the handshake.
+    /// The request is an `init`, which only the cluster may send.
     Init,
-    /// The call's fields are no JSON object.
+    /// The request's body is not a JSON object.
     NoObject(serde_json::Error),
-    /// The call has this field of the header.
+    /// The request's body has this reserved field.
     Reserved(String),
 }
 

@@ -2,22 +2,23 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-/// Where a server has the OpenAPI document of its program.
+/// The path at which a server serves the OpenAPI document of its program.
 pub const OPENAPI_PATH: &str = "/openapi.json";
 
 /// The headers that tell where a request comes from. A missing one is empty.
 #[derive(Debug)]
 pub struct Source<'r> {
-    /// The address that the client has asked.
+    /// The header `Host`: the address that the client has requested.
     pub host: &'r str,
-    /// The address of the page that caused the request.
+    /// The header `Origin`: the address of the page that caused the request.
     pub origin: &'r str,
     /// `Sec-Fetch-Site`: how that page is related to this server.
     pub site: &'r str,
 }
 
 impl Source<'_> {
-    /// Whether it is a page of this server, which is bound to the address `bind`, or a user who typed the address.
+    /// Whether the request comes from a page of this server, which is bound to the address `bind`, or from a
+    /// user who typed the address.
     pub fn is_own(&self, bind: IpAddr) -> bool {
         let Self { host, origin, site } = *self;
 
@@ -27,7 +28,8 @@ impl Source<'_> {
             && matches!(site, "" | "none" | "same-origin")
     }
 
-    /// Whether it may send a POST to a server that can have any name, since a proxy may be in front.
+    /// Whether this source may send a POST to a server that can have any host name, since a proxy may be in
+    /// front of it.
     pub fn may_post(&self) -> bool {
         // A browser names the origin of every POST, also after DNS rebinding.
         let is_program = self.origin.is_empty() && self.site.is_empty();
@@ -37,7 +39,8 @@ impl Source<'_> {
         is_program || is_page_of_proxy || self.is_own(Ipv4Addr::LOCALHOST.into())
     }
 
-    /// Whether it may send a GET to such a server. A browser names no origin for a typed address, or for a GET from the server's own page.
+    /// Whether this source may send a GET to a server that can have any host name. A browser names no origin
+    /// for a typed address, or for a GET from the server's own page.
     pub fn may_get(&self) -> bool {
         self.may_post() || (self.origin.is_empty() && matches!(self.site, "none" | "same-origin"))
     }

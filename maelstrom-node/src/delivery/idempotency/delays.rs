@@ -15,13 +15,13 @@ use std::time::Duration;
 
 use super::RETRY_TIME;
 
-/// The time between the beginning of an attempt and its transport.
+/// The maximum time for which a client holds an attempt before it passes it to the transport.
 pub const IN_CLIENT: Duration = sixtieths(4);
-/// The time at each end of a connection.
+/// The maximum time for which each end of a connection holds an attempt.
 pub const IN_CONNECTION: Duration = sixtieths(6);
 /// The longest stall of a host or its member. It has the largest share, because a longer stall costs a restart.
 pub const IN_HOST: Duration = sixtieths(20);
-/// The time for which a member waits for a leader.
+/// The maximum time for which a member holds a request while it waits for a leader.
 pub const IN_MEMBER: Duration = sixtieths(8);
 
 const _: () = assert!(

@@ -1,9 +1,11 @@
 //! The deduplication table: the stored idempotency keys and their replies.
 //!
-//! The storage has all of them. So a start decodes nothing, and a copy of the records has the keys.
+//! All keys live in the storage. So a start has nothing to decode, and a copy of the records includes the
+//! keys.
 //!
-//! Each key is in the table of *recent* keys, behind the number of its [`Period`]. Only keyed requests begin a period or remove a key:
-//! an idle node has no timer. The time within a period is stored along with an entry, and so costs no sync unless the ledger is full.
+//! Each key is in the table of *recent* keys, prefixed with the number of its [`Period`]. Only keyed requests
+//! begin a period or remove a key: an idle node has no timer. The time within a period is stored along with
+//! an entry, and so costs no sync unless the ledger is full.
 //!
 //! A node with an `idempotency_ttl` also copies each chosen key into the table of *retained* keys. So a release that knows only the first
 //! table finds all that it has promised to keep, and removes no retained key. And when retained keys fill their table, generated keys still pass.
@@ -30,7 +32,8 @@ use crate::{
     storage::Storage,
 };
 
-/// How long after its first attempt a call may begin another. It leaves half of a key's time for the way to the node.
+/// The maximum time after its first attempt at which a call may begin another. It leaves half of a key's
+/// lifetime for the attempt to reach the node.
 pub const RETRY_TIME: Duration = Duration::from_secs(PERIOD.as_secs() * KEPT_PERIODS / 2);
 
 /// The number of whole periods for which a key is kept, after its own.
@@ -55,7 +58,7 @@ pub(crate) struct Ledger {
     large_retained: LargeEntries,
 }
 
-/// What an entry needs to know of the first attempt.
+/// The data about a request's first attempt that goes into its entry.
 #[derive(Clone, Copy)]
 pub(crate) struct Request {
     pub(crate) digest: Digest,
@@ -80,7 +83,8 @@ pub(crate) struct Place {
 }
 
 impl Ledger {
-    /// Checks or writes the version, and reads the period. All other methods need that.
+    /// Checks or writes the format version, and reads the current period. Must be called before any other
+    /// method.
     pub(crate) fn open(&self, storage: Storage<'_>) -> Result<()> {
         if self.period.get().is_some() {
             return Ok(());
@@ -89,7 +93,8 @@ impl Ledger {
         let header = storage.part(HEADER);
         let version = header.get("version")?.unwrap_or(VERSION);
         if version != VERSION {
-            // Not definite, since an earlier attempt may be among them.
+            // The error is indefinite, since the unreadable keys may include an earlier attempt of this
+            // request.
             return Err(Error::crash(format_args!(
                 "the stored idempotency keys have version {version}, and this release reads {VERSION}: upgrade the node"
             )));
@@ -106,7 +111,7 @@ impl Ledger {
         header.put("version", &VERSION)
     }
 
-    /// Lets the keys age.
+    /// Advances the clock by which keys expire.
     pub(crate) fn advance(&self, storage: Storage<'_>, now: Duration) {
         self.period().advance(storage.part(HEADER), now, || self.recent(storage).is_full());
         self.retention.borrow_mut().advance(now);

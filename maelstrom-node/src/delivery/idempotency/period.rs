@@ -1,27 +1,29 @@
 //! The clock by which idempotency keys age: *periods* of a node's running time. No wall clock affects them.
 //!
-//! A node that keeps restarting may never run for a whole period. So once it has restarted, it also stores how much of the period has
-//! elapsed, and its next life goes on from there. Lives do not overlap, and time that was not stored is lost, so no period ends early.
+//! A node that keeps restarting may never run for a whole period. So once it has restarted, it also stores
+//! how much of the period has elapsed, and its next incarnation continues from there. Incarnations do not
+//! overlap, and time that was not stored is lost, so no period ends early.
 
 use std::time::Duration;
 
 use crate::{base::error::Result, storage::Storage};
 
-/// The least length of a period.
+/// The minimum length of a period.
 pub(super) const PERIOD: Duration = Duration::from_secs(30);
 /// The length of a period without requests. The node may have been stalled, with retries waiting in its input.
 const QUIET_PERIOD: Duration = Duration::from_secs(600);
 
-/// The elapsed time is stored when it has grown by this much, or by half of a life that is still short.
+/// The elapsed time is stored when it has grown by this much, or by half of the uptime if the node has
+/// started recently.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The current period.
 pub(super) struct Period {
     pub(super) number: u64,
-    /// The engine's time up to which it is counted.
+    /// The engine's time up to which `elapsed` has been counted.
     now: Duration,
     elapsed: Duration,
-    /// The part of `elapsed` that the next life would find.
+    /// The part of `elapsed` that is stored, and would survive a restart.
     saved: Duration,
     has_restarted: bool,
 }
@@ -61,7 +63,7 @@ impl Period {
     }
 }
 
-/// Returns by how much a time has to grow until it is stored again, in a life of this length.
+/// Returns by how much the elapsed time must grow before it is stored again, for a node with this uptime.
 pub(super) fn save_interval(life: Duration) -> Duration {
     (life / 2).clamp(Duration::from_millis(1), SAVE_INTERVAL)
 }

@@ -1,6 +1,7 @@
 //! A size-bounded table of idempotency keys and their replies, kept in one part of the storage.
 //!
-//! A key is stored behind a number by which it expires, so the oldest comes first.
+//! Each key is stored with a number as its prefix, which determines when it expires. So the oldest key sorts
+//! first.
 //!
 //! When the table is full, large replies are dropped, but their keys stay. Otherwise a few large reads could
 //! keep out all writes.
@@ -36,7 +37,8 @@ pub(super) struct Table<'t> {
 #[derive(Default)]
 pub(super) struct LargeEntries(RefCell<BTreeSet<LargeEntry>>);
 
-/// The largest come first, and among those of about one size the oldest, whose retries are the least likely.
+/// An entry with a large reply. Entries sort largest first, and among those of similar size oldest first,
+/// since their retries are the least likely.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct LargeEntry {
     log2_bytes: Reverse<u32>,
@@ -56,7 +58,7 @@ pub(super) struct Limits {
     pub(super) small_bytes: usize,
 }
 
-/// What is known of a key.
+/// The stored state of an idempotency key.
 pub(crate) struct Entry {
     pub(crate) request: Digest,
     pub(crate) outcome: Outcome,
@@ -91,13 +93,13 @@ impl Table<'_> {
         self.large_entries.0.replace(large.collect());
     }
 
-    /// Returns the numbers behind which keys are stored.
+    /// Returns the numeric prefixes under which keys are stored.
     pub(super) fn numbers(&self) -> BTreeSet<u64> {
         let entries = self.entries.snapshot();
         entries.keys().filter_map(|place| u64::from_str_radix(place.split_once('/')?.0, 16).ok()).collect()
     }
 
-    /// Returns the entry of a key behind the first of these numbers that has one.
+    /// Looks up a key under each of these numeric prefixes, and returns the first entry that it finds.
     pub(super) fn find(&self, mut numbers: impl Iterator<Item = u64>, key: &str) -> Result<Option<Entry>> {
         numbers.find_map(|number| self.entry_at(&place_of(number, key)).transpose()).transpose()
     }

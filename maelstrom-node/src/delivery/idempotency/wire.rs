@@ -4,8 +4,9 @@
 //! {"type":"$once","key":"order-17","request":{"type":"add","delta":5},"msg_id":3}
 //! ```
 //!
-//! It wraps its request, because a node that knows no keys ignores a further field, and would run each attempt. It refuses an
-//! unknown type. A [numbered](super::sessions) key is a pair, such as `["c7",12]`.
+//! The keyed message wraps the request. If the key were only an extra field, a node without support for keys
+//! would ignore it, and run every attempt. Such a node rejects the wrapper's unknown type instead. A
+//! [numbered](super::sessions) key is a pair, such as `["c7",12]`.
 
 use std::{borrow::Cow, rc::Rc};
 
@@ -37,7 +38,7 @@ pub const MAX_RETRIES_PER_KEY: usize = 16;
 
 pub(crate) const MAX_KEY_BYTES: usize = 255;
 const FOLLOW_UP: &str = "follow_up";
-/// What stands between the session and the number in the plain form of a key.
+/// The separator between the session and the number in the plain form of a key.
 pub(super) const NUMBER_SIGN: &str = "#";
 
 pub(crate) struct KeyedRequest<'m> {
@@ -79,7 +80,8 @@ pub(crate) fn check_key(key: &str) -> Result<()> {
     }
 }
 
-/// Whether a reply says that nothing has happened, and that a retry may succeed. If it were stored, none could.
+/// Whether a reply is error 11, which says that nothing has happened and that a retry may succeed. Such a
+/// reply must not be stored, or every retry would get it too.
 pub(crate) fn is_unavailable(reply: &RawPayload<'_>) -> bool {
     let unavailable = ErrorCode::TemporarilyUnavailable.number();
     reply.kind() == "error" && reply.field::<i64>("code").is_ok_and(|code| code == unavailable)
@@ -113,7 +115,7 @@ impl<'k> Key<'k> {
         check_key(text)
     }
 
-    /// Returns the text under which its entry is stored.
+    /// Returns the string under which the key's entry is stored.
     pub fn plain_form(&self) -> Rc<str> {
         match self {
             Self::Plain(text) | Self::Generated(text) | Self::FollowUp(text) => (**text).into(),

@@ -46,13 +46,13 @@ pub(crate) struct Inbox {
     held: BTreeMap<NodeId, Cursor>,
 }
 
-/// What a receiver has to do about a batch, all in the same step.
+/// The actions that a receiver must take for a batch, all in the same step.
 pub(crate) struct Admission<'m> {
-    /// To handle.
+    /// The new messages to handle.
     pub(crate) messages: Vec<RawJson<'m>>,
-    /// To send.
+    /// The acknowledgement to send.
     pub(crate) acknowledgement: Cursor,
-    /// To log.
+    /// The anomaly to log, if any.
     pub(crate) doubt: Option<StreamAnomaly>,
 }
 
@@ -77,7 +77,8 @@ impl Inbox {
         }
     }
 
-    /// Returns whether a batch begins with a held message. It gets no answer, which would end its sender's backoff.
+    /// Returns whether a batch begins with a held message. Such a batch gets no acknowledgement, since that
+    /// would reset its sender's backoff.
     pub(crate) fn is_held(&self, sender: &NodeId, batch: &Batch<'_>) -> bool {
         self.position_of_held(sender, batch) == Some(0)
     }
@@ -134,7 +135,7 @@ impl Inbox {
         }
     }
 
-    /// Moves the sender's cursor behind a batch, unless that may be a late one of another stream.
+    /// Advances the sender's cursor past a batch, unless the batch may be a delayed one from another stream.
     pub(crate) fn admit<'m>(
         &mut self,
         storage: Storage<'_>,
@@ -277,7 +278,7 @@ impl Cursor {
     }
 }
 
-/// Stores the cursor behind a batch, and admits its messages from the number `next` on.
+/// Stores the cursor that follows a batch, and admits the batch's messages from the number `next` on.
 fn pass<'m>(storage: Storage<'_>, sender: &NodeId, batch: Batch<'m>, next: u64) -> Result<Admission<'m>> {
     let acknowledgement = Cursor { stream: batch.stream, next: next.max(batch.end()) };
     storage.part(CURSORS).put(sender, &acknowledgement.to_stored())?;

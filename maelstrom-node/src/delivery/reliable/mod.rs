@@ -10,10 +10,11 @@
 //! No incarnation adds to the stream of another. So a stream and a number stand for one message, whether the sender has started with
 //! its latest storage, with an old copy, or with none. It sends the streams that it has found before its own.
 //!
-//! The ids of streams are random, so a receiver can't tell a new stream from a late batch of an old one. It answers with its
-//! cursor, and changes to the other stream only when a batch names the one that it *replaces*. Whoever could learn that id has
-//! lived after the stream began, so only a sender with an old copy of its storage can ask for an older one. For that case the
-//! receiver remembers how far it has got in the streams that were replaced.
+//! The ids of streams are random, so a receiver can't distinguish a new stream from a late batch of an old
+//! one. It answers with its cursor, and changes to the other stream only when a batch names the one that it
+//! *replaces*. Whoever could learn that id has lived after the stream began, so only a sender with an old
+//! copy of its storage can ask for an older one. For that case the receiver remembers how far it has got in
+//! the streams that were replaced.
 //!
 //! A batch is sent again after fixed pauses, which [`RoundTrips`] lengthens on a slow link.
 //!

@@ -39,7 +39,7 @@ pub(super) const SUSPECTED_PAUSE: Duration = Duration::from_secs(2);
 /// it [waits for](Self::waits_for).
 #[derive(Debug)]
 pub(crate) struct Outbox {
-    /// Differs in each incarnation of the node.
+    /// The seed of stream ids, which differs in each incarnation of the node.
     seed: u64,
     links: BTreeMap<NodeId, Link>,
     /// The receivers to which a batch is to be sent.
@@ -48,7 +48,7 @@ pub(crate) struct Outbox {
     pub(crate) answered: Option<NodeId>,
 }
 
-/// What a node keeps for one receiver.
+/// The sender's state for one receiver.
 #[derive(Debug)]
 struct Link {
     queue: Queue,
@@ -60,7 +60,7 @@ struct Link {
 struct Attempt {
     /// The end of the latest batch.
     sent_until: u64,
-    /// An index of [`PAUSES`].
+    /// The number of timeouts of this attempt, as an index into [`PAUSES`].
     timeouts: usize,
     /// The other stream that the receiver has named.
     replaces: Option<u64>,
@@ -124,7 +124,7 @@ impl Outbox {
         }
     }
 
-    /// Notes that the pause after a batch has passed.
+    /// Notes that the acknowledgement of a receiver's batch has timed out.
     pub(crate) fn time_out(&mut self, receiver: &NodeId) {
         let Some(Link { attempt, .. }) = self.links.get_mut(receiver) else { return };
 
@@ -147,7 +147,7 @@ impl Outbox {
         self.queued(receiver) > 0
     }
 
-    /// Returns the number of those messages.
+    /// Returns the number of messages that a receiver has not acknowledged.
     pub(crate) fn queued(&self, receiver: &NodeId) -> usize {
         self.links.get(receiver).map_or(0, |link| link.queue.len())
     }

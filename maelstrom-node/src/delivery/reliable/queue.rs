@@ -23,13 +23,13 @@ const STARTS: &str = "$reliable/starts";
 #[derive(Debug)]
 pub(super) struct Queue {
     receiver: NodeId,
-    /// The stream of the first message, or else the last stream.
+    /// The stream of the first message, or the last stream if the queue is empty.
     stream: u64,
     /// The number of the first message.
     first: u64,
     messages: VecDeque<OwnedJson>,
     bytes: usize,
-    /// At most one for each message.
+    /// The positions at which a new stream starts. There is at most one for each message.
     starts: VecDeque<Start>,
     /// Whether an earlier incarnation has begun the last stream.
     is_inherited: bool,
@@ -115,7 +115,7 @@ impl Queue {
         self.stream
     }
 
-    /// Returns the stream before that one, until its first message is dropped.
+    /// Returns the stream that precedes the one being sent, until the first message of the latter is dropped.
     pub(super) fn follows(&self) -> Option<u64> {
         self.starts.front().filter(|start| start.first == self.first).map(|start| start.follows)
     }
@@ -125,7 +125,7 @@ impl Queue {
         (self.first..self.stream_end()).zip(&self.messages).map(|(_, message)| message.as_raw())
     }
 
-    /// Returns the number after the last of them.
+    /// Returns the number after the last message of the stream that is being sent.
     pub(super) fn stream_end(&self) -> u64 {
         let next_start = self.starts.iter().find(|start| start.first > self.first);
         next_start.map_or(self.end(), |start| start.first)

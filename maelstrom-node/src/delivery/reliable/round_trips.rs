@@ -14,8 +14,9 @@ const MAX_ACK_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The latest batches to one receiver, and how long their acknowledgements took.
 ///
-/// An acknowledgement does not say which copy of a batch it answers, so it counts for the last one. Thus neither loss nor a
-/// partition makes a link look slow. A link that is slow shows it, since its receiver answers the last copy too.
+/// An acknowledgement does not say which transmission of a batch it answers, so it is attributed to the last
+/// one. Thus neither loss nor a partition makes a link look slow. A link that really is slow is still
+/// detected, since its receiver also answers the last transmission.
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrips {
     stream: u64,
@@ -26,14 +27,15 @@ pub(crate) struct RoundTrips {
 #[derive(Debug)]
 struct SentBatch {
     first: u64,
-    /// The cursors that can answer it. The receiver may have got more from an earlier batch.
+    /// The range of cursors that can acknowledge this batch. The receiver may have received more messages
+    /// from an earlier batch.
     answers: RangeInclusive<u64>,
     left_at: Duration,
     round_trip: Option<Duration>,
 }
 
 impl RoundTrips {
-    /// Notes that a batch leaves. Returns the least time to wait for its acknowledgement.
+    /// Records that a batch is sent. Returns the minimum timeout for its acknowledgement.
     pub(crate) fn depart(&mut self, batch: &Batch<'_>, now: Duration) -> Duration {
         if self.stream != batch.stream {
             *self = Self { stream: batch.stream, ..Self::default() };

@@ -77,7 +77,7 @@ pub(crate) struct Batch<'m> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cursor {
     pub(super) stream: u64,
-    /// The number of the message that it waits for.
+    /// The number of the next message that the receiver expects.
     pub(super) next: u64,
 }
 
@@ -99,7 +99,7 @@ impl<'m> Batch<'m> {
         })
     }
 
-    /// Returns the number after that of its last message.
+    /// Returns the number that follows the batch's last message.
     pub(super) fn end(&self) -> u64 {
         self.first.saturating_add(self.messages.len() as u64)
     }

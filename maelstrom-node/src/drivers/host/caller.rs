@@ -17,7 +17,8 @@ use crate::{
     task,
 };
 
-/// Makes the task of a call to this node. Only the function is `Send`, since typed clients are not.
+/// A function that creates the task of a call to the hosted node. Only the function is `Send`, since typed
+/// clients are not.
 pub(super) type Job = Box<dyn FnOnce(Rc<Runtime>, NodeId, Permit) -> BoxFuture + Send>;
 
 pub(super) struct Caller {

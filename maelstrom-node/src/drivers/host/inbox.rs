@@ -14,7 +14,7 @@ use crate::base::{
     limits::MAX_LINE_BYTES,
 };
 
-/// The limit of queued messages, and that of the queued or running calls of one function.
+/// The maximum number of queued messages, and also of the queued or running calls of one function.
 const CAPACITY: usize = 4_096;
 
 /// The queue through which any thread delivers the messages of other nodes to a [`Host`](super::Host).
@@ -32,11 +32,11 @@ struct State {
     arrivals: Arrivals,
     /// The unfinished calls by the type of their function, so that long polls can't keep out the write that they wait for.
     calls: BTreeMap<TypeId, usize>,
-    /// The answer to all further input, once the node stops.
+    /// The error that all further input gets, once the node is stopping.
     refusal: Option<Error>,
 }
 
-/// What has come since the node's thread last looked.
+/// The input that has arrived since the node's thread last checked the inbox.
 #[derive(Default)]
 pub(super) struct Arrivals {
     pub(super) lines: Vec<Vec<u8>>,

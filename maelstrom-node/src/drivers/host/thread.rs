@@ -25,7 +25,7 @@ use crate::{
 /// The size of the stack of a main thread on Unix, where the node would run as a program.
 const STACK_BYTES: usize = 8 << 20;
 
-/// A node need not be `Send`, so it is made on its thread.
+/// A function that creates the node on its own thread, since a node need not be `Send`.
 type MakeNode = Box<dyn FnOnce() -> UnstartedNode + Send>;
 
 pub(super) struct HostThread {
@@ -70,7 +70,7 @@ impl Drop for HostThread {
     }
 }
 
-/// Runs the node. However that ends, nobody is left waiting for it.
+/// Runs the node, and makes sure that no caller is left waiting, however the node ends.
 fn supervise(
     node: MakeNode,
     options: HostOptions,

@@ -31,7 +31,8 @@ const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 /// How long a stop waits for a node that keeps sending to itself.
 const LAST_MESSAGES_TIME: Duration = Duration::from_secs(1);
 
-/// Both ends of the event loop. Lines come from the inbox, the caller and the node itself, and go to the last two and outside.
+/// The input and the output of a host's event loop. Lines come from the inbox, the clients' engine and the
+/// node itself. They go to the clients' engine, the node itself and other hosts.
 #[derive(Clone)]
 pub(super) struct Wiring {
     id: NodeId,
@@ -41,7 +42,7 @@ pub(super) struct Wiring {
     own_lines: Rc<RefCell<Vec<String>>>,
 }
 
-/// The way to all receivers outside the host.
+/// The route to all receivers outside this host.
 pub(super) struct Outside {
     hook: Option<Hook>,
     /// The services whose absence has been logged.
@@ -77,7 +78,8 @@ impl Wiring {
         timeouts.min().unwrap_or(Duration::MAX)
     }
 
-    /// Passes on a line of the transport, unless it is for another node, whose votes this one would count as its own.
+    /// Passes a line from the transport to the node, unless it is addressed to another node. Otherwise this
+    /// node could count the other's votes as its own.
     fn receive_delivered(&self, node: &mut EventLoop, line: &[u8]) -> Result<()> {
         // The engine says what is wrong with a line that is no message.
         let message =
@@ -100,7 +102,8 @@ impl Wiring {
         Ok(())
     }
 
-    /// Lets the node finish the work that it has passed to itself, for which a client may have its reply already.
+    /// Delivers the node's remaining messages to itself before it stops, since a client may already have a
+    /// reply that relies on them.
     fn receive_last_own(&self, node: &mut EventLoop) -> Result<()> {
         node.flush()?;
         let deadline = Instant::now() + LAST_MESSAGES_TIME;

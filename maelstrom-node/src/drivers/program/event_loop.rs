@@ -26,14 +26,14 @@ const MAX_WRITES_BYTES: usize = 8 << 20;
 /// Reading the clock takes as long as a small handler, so it is read once per this many lines.
 const LINES_PER_CLOCK_READ: u32 = 16;
 
-/// Where the lines for a node come from.
+/// A source of input lines for a node.
 pub(crate) trait Input {
     /// Waits for lines, for the engine's waker, or for the node's [`timeout`](EventLoop::timeout). Then it
     /// [resumes](EventLoop::resume) the node, and passes it what has come. Returns whether the waker may have been called.
     fn feed(&mut self, node: &mut EventLoop) -> Result<bool>;
 }
 
-/// An engine with its clock, its disk and the way out for its messages.
+/// An engine together with its clock, its storage and the sink for its messages.
 pub(crate) struct EventLoop {
     engine: AnyEngine,
     writer: OutputWriter<SystemDirectory>,
@@ -117,7 +117,7 @@ impl EventLoop {
         of_engine.into_iter().chain(self.writer.time_until_step()).min()
     }
 
-    /// Reads the clock after a wait, which is no handler's time.
+    /// Reads the clock after a wait, so that the idle time is not attributed to a handler.
     pub(crate) fn resume(&mut self) {
         self.now = self.stopwatch.resume();
         self.lines_since_resume = 0;

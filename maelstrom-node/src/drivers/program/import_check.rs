@@ -29,14 +29,14 @@ use crate::{
 
 /// The environment variable with the request.
 pub const VARIABLE: &str = "MAELSTROM_IMPORT";
-/// The request for the fields and the versions.
+/// The request to list the program's durable fields and versions.
 pub const DESCRIBE: &str = "describe";
-/// The request for a start.
+/// The request to start the node on the imported data.
 pub const CHECK: &str = "check";
-/// What a report begins with. `main` may print other lines.
+/// The prefix of a report line. `main` may print other lines too.
 pub const REPORT_PREFIX: &str = "$import ";
 
-/// The node has the name that it has in a replicated service.
+/// The `init` message of the check. The node gets the name that it has in a replicated service.
 const INIT: &str =
     r#"{"src":"service","dest":"service","body":{"type":"init","node_id":"service","node_ids":["service"]}}"#;
 /// How long an `#[init]` may sleep. The time is virtual, so the check does not wait.

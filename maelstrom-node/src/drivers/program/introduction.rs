@@ -17,7 +17,7 @@ pub const OPENAPI_MARK: &str = "on-request";
 /// The file in a node's directory which says that the node is building its OpenAPI document, or has ended while it did.
 pub const UNFINISHED_OPENAPI: &str = "openapi.unfinished";
 
-/// Errors are ignored, since the node works without any of this.
+/// Writes the files that the environment asks for. Errors are ignored, since the node works without them.
 pub(super) fn introduce(messages: &'static Messages) {
     if let Some(file) = env::var_os(REQUESTS_VARIABLE) {
         let _ = fs::write(file, Description::of(messages).for_clients());

@@ -128,10 +128,11 @@ const MAX_COMMAND_BYTES: usize = MAX_LINE_BYTES + 64;
 /// The capacity of a pipe. A response that fits into it is written at once, as each write may wake the simulation.
 const PIPE_BYTES: usize = 64 << 10;
 
-/// Helpers take this type and no engine, so that they are compiled with this crate and not again with each program.
+/// The buffered writer of responses. Helpers take this type rather than an engine, so that they are compiled
+/// with this crate and not again with each program.
 type Responses = BufWriter<Stdout>;
 
-/// The stdout of the process, which ends if it cannot be written.
+/// The process's stdout. If it can't be written, the process exits.
 struct Stdout(File);
 
 impl Write for Stdout {
@@ -147,7 +148,7 @@ impl Write for Stdout {
     }
 }
 
-/// The answers `gap`.
+/// The state of the `gap` responses.
 struct GapAnswers {
     /// The gaps that are known before the node starts, until they are written.
     of_program: Vec<&'static str>,

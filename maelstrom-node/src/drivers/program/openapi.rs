@@ -43,7 +43,7 @@ const PRINT_VARIABLE: &str = "MAELSTROM_PRINT_OPENAPI";
 const TIME_LIMIT: Duration = Duration::from_secs(5);
 /// The maximum time that one wait counts towards the timeout, however late the waiting thread wakes.
 const WAIT_INTERVAL: Duration = Duration::from_millis(200);
-/// The document has to fit into a reply.
+/// The maximum size of the OpenAPI document, which has to fit into a reply.
 const MAX_DOCUMENT_BYTES: usize = 4 << 20;
 const STACK_BYTES: usize = 16 << 20;
 

@@ -4,7 +4,7 @@ use std::{mem, time::Duration};
 
 use crate::storage::WriteTimes;
 
-/// The words by which tests know these warnings in a log.
+/// The words by which tests recognise the warnings about a slow disk in a log.
 pub const SLOW_DISK_WORDS: &str = "ms for its storage";
 
 const SLOW: Duration = Duration::from_millis(200);

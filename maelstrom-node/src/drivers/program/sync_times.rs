@@ -12,7 +12,8 @@ use crate::{
     shared_state::Runtime,
 };
 
-/// The least time between two reports. No timer is set, so the last times of a burst wait for the node's next step.
+/// The minimum interval between two reports. No timer is set, so the last latencies of a burst are reported
+/// at the node's next step.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Default)]

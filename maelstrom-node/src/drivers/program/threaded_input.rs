@@ -13,7 +13,8 @@ use crate::base::{
     limits::MAX_LINE_BYTES,
 };
 
-/// How far the thread reads ahead, and so how many lines share a sync.
+/// The capacity of the channel from the reading thread. It limits how far that thread reads ahead, and so how
+/// many lines share one fsync.
 const MAX_EVENTS: usize = 16;
 
 pub(super) struct ThreadedInput {

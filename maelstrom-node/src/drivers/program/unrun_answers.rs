@@ -10,7 +10,7 @@ const VARIABLE: &str = "MAELSTROM_LOCKSTEP_HANDLERS";
 pub(super) struct UnrunAnswers {
     /// `None` unless the simulation has asked.
     handlers: Option<UnrunHandlers>,
-    /// The number of handlers in the last answer.
+    /// The number of handlers in the last `unrun` response.
     told: Option<usize>,
 }
 

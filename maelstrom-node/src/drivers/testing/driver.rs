@@ -29,17 +29,17 @@ use crate::{
 /// The sender of `TestNode::request`.
 const CLIENT: &str = "c1";
 
-/// The time cannot advance if the engine's deadline has not changed after this many steps.
+/// The number of steps without a change of the engine's deadline after which the test reports a livelock.
 const MAX_STEPS_AT_ONE_TIME: u32 = 10_000;
 
 pub(super) struct TestDriver {
     pub(super) engine: AnyEngine,
-    /// Incremented at each restart.
+    /// The seed of the node's random generator, which is incremented at each restart.
     seed: u64,
     next_msg_id: u64,
     output: Output,
     writes: Batch,
-    /// What a restart finds.
+    /// The durable data, which the node finds after a restart.
     disk: Snapshot,
     sent: Vec<Message<Value>>,
     replies: Vec<Message<Value>>,
@@ -53,7 +53,7 @@ pub(super) struct TestDriver {
 /// The client of `TestNode::run`, while it runs.
 struct Caller {
     id: NodeId,
-    /// The messages to it, as text: a [`Value`] would round large integers.
+    /// The messages to this client, as text, since a [`Value`] would round large integers.
     inbox: Vec<String>,
 }
 

@@ -33,7 +33,7 @@ impl OwnCalls {
         }
     }
 
-    /// Returns the calls that are due, which count as delivered.
+    /// Returns the calls that are due, and marks them as delivered.
     pub(super) fn take(&mut self, is_due: impl Fn(&OwnCall) -> bool) -> Vec<OwnCall> {
         let due: Vec<OwnCall> = self.undelivered.extract_if(.., |call| is_due(call)).collect();
 

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use crate::shared_state::tokio_limitation::{MAX_BUSY_TIME, TokioLimitation};
 
-/// Estimates, for a build without optimization.
+/// The estimated durations of one turn and of one poll, in a build without optimization.
 const TURN_TIME: Duration = Duration::from_micros(10);
 const TASK_POLL_TIME: Duration = Duration::from_micros(2);
 const HANDLER_POLL_TIME: Duration = Duration::from_micros(10);
-/// This much work in a row takes no time, like any other step.
+/// Up to this much continuous work takes no virtual time, like any other step.
 const FREE_TIME: Duration = Duration::from_millis(5);
 
-/// The work of a runtime since it last waited.
+/// The estimated work of an embedded runtime since it was last idle.
 #[derive(Default)]
 pub(super) struct Busy {
     of_step: Duration,
     total: Duration,
-    /// The engine's time at which it goes on, if its last step takes any.
+    /// The engine's time at which the runtime continues, if its last step takes virtual time.
     pub(super) until: Option<Duration>,
 }
 

@@ -55,7 +55,8 @@ impl Embedded {
         N::MESSAGES.embedded_anywhere()
     }
 
-    /// Says why virtual time needs interception. `remedy` tells how to get it in this driver.
+    /// Returns the error text that explains why virtual time needs interception. `remedy` says how to enable
+    /// it in this driver.
     pub fn without_interception(&self, remedy: &str) -> String {
         format!(
             "the node runs {}, whose timers follow virtual time only if clocks are intercepted: {remedy}",

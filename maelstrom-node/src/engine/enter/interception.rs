@@ -27,7 +27,7 @@ use crate::{
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one, and only
 /// this project's crates implement it.
 pub trait Interceptor: Send + Sync + 'static {
-    /// Says why it does not work in this program, if it does not.
+    /// Checks that interception works in this program, and returns the reason if it does not.
     #[doc(hidden)]
     fn check(&self) -> Result<(), String>;
 
@@ -54,7 +54,7 @@ pub trait NodeThreads {
     }
 }
 
-/// What a node gets from the system in a step.
+/// The time and the entropy that a node gets from the operating system in one step.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Surroundings {
     /// The time since the node's start. It grows if the step sleeps.
@@ -65,7 +65,7 @@ pub struct Surroundings {
     pub unix_epoch: Duration,
     /// The seed of the step's entropy.
     pub seed: u64,
-    /// What the step has asked for.
+    /// The clocks and the entropy that the step has used.
     pub uses: StepUses,
 }
 
@@ -73,7 +73,7 @@ pub struct Surroundings {
 #[derive(Clone)]
 pub struct Interception(Arc<dyn Interceptor>);
 
-/// What an intercepted node has in place of a process of its own.
+/// The threads, clock and entropy that an intercepted node has in place of a process of its own.
 pub(in crate::engine) struct Sandbox {
     interceptor: Arc<dyn Interceptor>,
     /// `None` before the first step.
@@ -104,7 +104,7 @@ impl Interception {
         self.0.check()
     }
 
-    /// A stopwatch has to see the real clock.
+    /// Wraps an observer so that it sees the real clock, which a stopwatch needs.
     fn in_real_time(&self, mut observer: HandlerObserver) -> HandlerObserver {
         let interceptor = Arc::clone(&self.0);
         Box::new(move |handler| interceptor.suspend(&mut || observer(handler)))
@@ -144,7 +144,8 @@ impl Sandbox {
         result.expect("the thread has called the work")
     }
 
-    /// Lets the next step run on the thread that the node has. Starting another could fail, and nothing sees what a dropped node draws.
+    /// Makes the next step reuse the node's current thread. Starting another could fail, and the random
+    /// numbers that a dropped node draws don't matter.
     pub(super) fn keep_thread(&mut self) {
         self.is_reseeded = false;
         self.renews_each_step = false;
@@ -194,7 +195,7 @@ impl AnyEngine {
         engine
     }
 
-    /// Whether this engine keeps threads, of which the process has too many.
+    /// Whether this engine holds threads while the process has too many.
     pub fn is_short_of_threads(&self) -> bool {
         let threads = self.environment.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
         threads.is_some_and(|threads| threads.is_short_of_threads())

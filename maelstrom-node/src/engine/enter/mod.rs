@@ -20,11 +20,11 @@ use crate::{
     shared_state::embedded::Embedded,
 };
 
-/// What a node's code runs within.
+/// The optional layers within which a node's code runs: an embedded runtime and a sandbox.
 pub(super) struct Environment {
-    /// Only a node that runs tokio has one.
+    /// The embedded runtime, if the node runs tokio.
     embedding: Option<Box<Embedding>>,
-    /// Only a node whose calls to the system are intercepted has one.
+    /// The sandbox, if the node's calls to the operating system are intercepted.
     pub(super) sandbox: Option<Box<Sandbox>>,
 }
 

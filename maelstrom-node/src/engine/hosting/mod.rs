@@ -30,10 +30,11 @@ use crate::{
 };
 
 pub(super) struct Hosting {
-    /// A wrapper passes keys and reliable messages on to its inner node, whose handlers are also the ones to supervise.
+    /// Whether the node is a wrapper. A wrapper passes keys and reliable messages on to its inner node, whose
+    /// handlers are also the ones to supervise.
     pub(super) is_wrapper: bool,
     failing_timers: FailingTimers,
-    /// Only a program with the feature `schemars` has one.
+    /// The source of the OpenAPI document, in a program with the feature `schemars`.
     openapi: Option<Box<dyn OpenApiSource>>,
 }
 
@@ -50,7 +51,7 @@ impl Hosting {
     }
 }
 
-/// Follows a start that has succeeded, also a member's trial of its service.
+/// Called after a successful start, including a member's trial start of its service.
 pub(super) fn end_start(engine: &AnyEngine) {
     let runtime = engine.runtime();
 
@@ -100,7 +101,7 @@ pub(super) fn handle(engine: &AnyEngine, message: &RawMessage<'_>) -> bool {
     is_for_engine
 }
 
-/// Notes that this message is to blame if the process ends.
+/// Records that this message is the cause if the process crashes.
 #[inline]
 pub(super) fn begin_request(engine: &AnyEngine, message: &RawMessage<'_>) {
     let supervision = &engine.runtime().supervision;
@@ -112,13 +113,13 @@ pub(super) fn begin_request(engine: &AnyEngine, message: &RawMessage<'_>) {
     }
 }
 
-/// Notes that no request is to blame if the process ends.
+/// Records that no request is the cause if the process crashes.
 #[inline]
 pub(super) fn begin_other_work(engine: &AnyEngine) {
     engine.runtime().supervision.clear();
 }
 
-/// `timer` is the durable timer that has brought the event, if one has.
+/// Called after the handler of an event. `timer` is the durable timer that has fired the event, if any.
 #[inline]
 pub(super) fn end_event(
     engine: &mut AnyEngine,
@@ -131,7 +132,7 @@ pub(super) fn end_event(
     }
 }
 
-/// Follows the saving of a step's durable fields.
+/// Called after the durable fields of a step have been saved.
 #[inline]
 pub(super) fn after_saving(engine: &mut AnyEngine) {
     if !engine.hosting.failing_timers.is_empty() {

@@ -21,7 +21,7 @@ use crate::{
     shared_state::{Runtime, log::panic_text, supervision::Work},
 };
 
-/// The number of keys that are named for each field.
+/// The maximum number of keys that are reported for each field with failing timers.
 const NAMED_KEYS: usize = 3;
 
 /// The fields that have timers which wait for a retry.
@@ -45,7 +45,7 @@ impl FailingTimers {
         self.fields.is_empty()
     }
 
-    /// Takes the outcome of a timer's event.
+    /// Records the outcome of a timer's event.
     pub(super) fn note_outcome(
         &mut self,
         timer: &DueTimer,

@@ -56,7 +56,7 @@ pub const PROBES: &str = "$probes";
 /// The field of `init_ok` that an atomic node has beside [`TYPES`].
 pub const ATOMIC: &str = "$atomic";
 
-/// The field that tells a handler's error 0 or 11 from one of the service around it.
+/// The field that marks an error 0 or 11 as coming from a handler, rather than from the service around it.
 pub const FROM_HANDLER: &str = "$from_handler";
 
 /// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
@@ -124,7 +124,7 @@ pub fn inner_unix_time(ctx: &Outer) -> Duration {
     ctx.unix_time() + inner_jumps(ctx)
 }
 
-/// Sets what each further jump wakes.
+/// Sets the waker that is woken at each later time jump.
 pub fn wake_at_jumps(ctx: &Outer, waker: Waker) {
     ctx.runtime().time_jumps.inner_waker.replace(Some(waker));
 }
@@ -249,7 +249,8 @@ pub fn handled_types(node: &Messages) -> Option<BTreeSet<String>> {
     (!node.has_fallback_anywhere()).then(|| node.kinds_after("").into_iter().collect())
 }
 
-/// A bare node would find none of its data there, and start empty.
+/// Fails if the stored data belongs to a replicated member. An unreplicated node would not find its data
+/// there, and would start empty.
 pub(crate) fn refuse_replicated_data(engine: &AnyEngine, node: &Messages) -> Result<()> {
     if node.wrapped.is_some() || engine.runtime().store.snapshot().part(REPLICATED).is_empty() {
         return Ok(());

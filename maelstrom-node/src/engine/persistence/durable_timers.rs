@@ -4,7 +4,8 @@ use std::mem;
 
 use crate::engine::{any_engine::AnyEngine, hosting, probes};
 
-/// A step stays small, also after a long outage.
+/// The maximum number of durable timers that fire in one step, so that a step stays short even after a long
+/// outage.
 const MAX_TIMERS_PER_STEP: usize = 256;
 
 impl AnyEngine {

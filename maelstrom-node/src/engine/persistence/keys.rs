@@ -19,7 +19,7 @@ use crate::{
     task::wakes_on_this_thread,
 };
 
-/// A measure of what a node has done. Only the difference between two of them means something.
+/// Counters of a node's side effects. Only the difference between two readings is meaningful.
 #[derive(PartialEq)]
 struct Effects {
     messages: usize,

@@ -63,7 +63,7 @@ pub(super) struct Persistence {
     message_to_hold: Option<(NodeId, Cursor)>,
 }
 
-/// What the thread knows while it runs a step.
+/// The thread-local state that is in effect while a step runs.
 pub(super) struct Step {
     watch: Watch,
     _wall_clock: Option<WallClockScope>,
@@ -267,19 +267,21 @@ pub(super) fn start(
     })
 }
 
-/// Follows a start that has succeeded.
+/// Called after a successful start.
 pub(super) fn end_start(engine: &mut AnyEngine) {
     if let Some(state) = engine.state.as_ref().filter(|_| engine.messages.is_atomic) {
         engine.shared.whole.kept_parts.replace(KeptParts::of(state.parts()));
     }
 }
 
-/// Follows a start that has failed. The node's fields are gone, and may have had changes that go with its messages.
+/// Called after a failed start. The node's fields are gone, and may have had changes that go with its
+/// messages.
 pub(super) fn abandon_start(engine: &mut AnyEngine, error: &Error) {
     engine.discard_step(error);
 }
 
-/// Follows the end of the node's tasks. The parts of a node that was still starting have ended with them.
+/// Called after the node's tasks have ended. The parts of a node that was still starting have ended with
+/// them.
 pub(super) fn stop(engine: &AnyEngine) {
     if engine.state.is_none() {
         engine.shared.whole.durable.clear();

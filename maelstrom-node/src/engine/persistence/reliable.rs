@@ -74,7 +74,8 @@ impl AnyEngine {
         self.runtime().store.refused_writes.last.get().is_some()
     }
 
-    /// Only a stop at the end of the step undoes a handler that is no transaction.
+    /// Rolls back a handler whose write was refused. In a node that is not atomic, the only way to do that is
+    /// to stop the node at the end of the step.
     fn take_back_handler(&self, kind: &str) {
         if !self.messages.is_atomic {
             let text = format_args!(

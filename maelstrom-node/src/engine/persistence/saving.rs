@@ -15,7 +15,7 @@ use crate::{
     node::durable::{Noted, SAVING, Watch, refuse_unlisted},
 };
 
-/// How much output there was when the durable fields were last equal to the storage.
+/// The size of the output at the last point at which the durable fields matched the storage.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Checkpoint {
     lines: usize,

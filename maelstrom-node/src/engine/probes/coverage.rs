@@ -23,7 +23,7 @@ impl UnrunHandlers {
         Self(Rc::new(RefCell::new(handlers)))
     }
 
-    /// Returns those that are left.
+    /// Returns the handlers that have not run yet.
     pub fn to_vec(&self) -> Vec<DeclaredHandler> {
         self.0.borrow().clone()
     }

@@ -9,7 +9,8 @@ use std::time::Duration;
 use crate::{engine::any_engine::AnyEngine, node::durable::UPKEEP_INTERVAL};
 
 impl AnyEngine {
-    /// A shorter wait keeps all its steps. Each write draws a time for its sync, on which saved seeds rely.
+    /// Upkeep steps are skipped only in a wait of at least this length. Each write draws a random sync time,
+    /// on which saved seeds rely, so shorter waits keep all their steps.
     pub const LONG_WAIT: Duration = Duration::from_secs(300);
 
     /// Returns the first deadline that is not for upkeep.

@@ -19,7 +19,8 @@ pub fn untyped_mut<N: Node>(engine: &mut Engine<N>) -> &mut AnyEngine {
     &mut engine.any
 }
 
-/// Returns the circumstance that the node has read last, if it has read any.
+/// Returns the kind of nondeterministic input (clock, random generator or names) that the node has read last,
+/// if any.
 pub fn read_circumstance<N: Node>(engine: &Engine<N>) -> Option<Circumstance> {
     engine.any.runtime().observed.read_circumstance.get()
 }
@@ -29,7 +30,7 @@ pub fn has_read_sender<N: Node>(engine: &Engine<N>) -> bool {
     engine.any.runtime().observed.has_read_sender.take()
 }
 
-/// Whether the node may have told clients apart.
+/// Whether the node may have distinguished one client from another.
 pub fn may_know_clients<N: Node>(engine: &Engine<N>) -> bool {
     engine.any.may_know_clients()
 }

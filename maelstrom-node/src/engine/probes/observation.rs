@@ -30,12 +30,13 @@ pub enum StateHash {
     Hidden,
 }
 
-/// The hashes of what the engine keeps for a node.
+/// The hashes of the state that the engine keeps for a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuntimeHashes {
-    /// Covers the storage.
+    /// The hash of the storage.
     pub storage: u64,
-    /// Covers timers, waiting tasks, reliable links, waiting retries, the ids of requests and the random generator, but not the clock.
+    /// The hash of timers, waiting tasks, reliable links, waiting retries, the ids of requests and the random
+    /// generator, but not the clock.
     pub pending: u64,
 }
 
@@ -144,7 +145,8 @@ impl AnyEngine {
         self.is_observable() && self.runtime().observed.is_state_shown.get()
     }
 
-    /// Hashes all else, with the times of timers counted from `now`. `None` unless the node is running.
+    /// Hashes all state other than the node's own fields, with the times of timers counted from `now`.
+    /// Returns `None` unless the node is running.
     pub fn hash_runtime(&self, now: Duration) -> Option<RuntimeHashes> {
         self.state.as_ref()?;
         let runtime = self.runtime();

@@ -12,7 +12,7 @@ use crate::{
     storage::{Json, Snapshot},
 };
 
-/// What a copy takes over from a node between two steps.
+/// The state that a restarted copy takes over from a node between two steps.
 #[derive(Debug)]
 pub struct RestartPoint {
     data: Snapshot,

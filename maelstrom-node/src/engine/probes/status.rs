@@ -6,7 +6,7 @@ use crate::engine::any_engine::AnyEngine;
 
 /// The maximum length of a status, in characters.
 const MAX_CHARS: usize = 100;
-/// Stands for the status of a node whose method has panicked.
+/// The status that is shown for a node whose status method has panicked.
 const PANICKED: &str = "unknown: its status method panicked";
 
 impl AnyEngine {
@@ -27,7 +27,8 @@ pub struct StatusWatch {
 }
 
 impl StatusWatch {
-    /// Returns the status if it differs from the last one. After a panic it asks no more, since each prints a message.
+    /// Returns the status if it differs from the last one. After a panic, the status is not queried again,
+    /// since each panic prints a message.
     pub fn change(&mut self, status: impl FnOnce() -> Option<String>) -> Option<&str> {
         if self.last.as_deref() == Some(PANICKED) {
             return None;

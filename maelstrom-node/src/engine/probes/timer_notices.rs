@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// What the driver has been told.
+/// The state of the durable timers as it was last reported to the driver.
 #[derive(Default)]
 pub(super) struct TimerNotices {
     /// The event of each field that has a pending timer. Fields may share an event.

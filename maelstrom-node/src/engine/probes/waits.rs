@@ -13,11 +13,13 @@ use crate::{
     task::PendingTask,
 };
 
-/// A deadline that is still this far away after the final year may be the limit that a request has drawn.
+/// The distance beyond which a deadline counts as remote after the final jump of a year. Such a deadline may
+/// be a timeout that a request has drawn at random.
 const DISTANT: Duration = Duration::from_hours(24);
 
 impl AnyEngine {
-    /// Follows the handler of a new message. It has not waited yet, so it can't have released a lock for which others wait.
+    /// Called after the handler of a new message. That handler has not waited yet, so it can't have released
+    /// a lock that others wait for.
     #[cold]
     pub(super) fn note_signals(&self, collector: &Collector) {
         for task in self.executor.tasks.iter().filter(|task| task.is_woken()) {

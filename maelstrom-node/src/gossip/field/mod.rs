@@ -105,11 +105,12 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 #[doc(alias = "CRDT", alias = "anti-entropy")]
 // `Merge` is required only where it is used. Here, it would repeat the error for a wrong `T` at each use of the field.
 pub struct Gossip<T> {
-    /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
+    /// The CRDT. It is shared with the gossiping part, and released while the part may change it, so the node
+    /// reads it without a borrow guard.
     state: OnceCell<Rc<T>>,
-    /// `None` until the node's `#[init]` has returned.
+    /// The gossiping part. `None` until the node's `#[init]` has returned.
     part: Option<Rc<Part<Gossiper>>>,
-    /// `None` from then on.
+    /// A marker that detects a field which is never started. `None` once `part` is set.
     unstarted: Option<Rc<UnstartedGossip>>,
     first_edit: Option<FirstEdit>,
 }

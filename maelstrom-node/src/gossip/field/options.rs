@@ -11,19 +11,20 @@ use crate::gossip::Peers;
 pub struct Options {
     /// The name of the field, for the log.
     pub field: &'static str,
-    /// The least time between two batches of new deltas.
+    /// The minimum interval between two batches of new deltas.
     pub interval: Duration,
     /// How long a batch waits for its acknowledgement.
     pub timeout: Duration,
-    /// Who talks to whom.
+    /// The gossip topology.
     pub peers: Peers,
     /// Whether only the nodes of this node's role have the state.
     pub same_role: bool,
     /// Whether the state is stored.
     pub durable: bool,
-    /// The most bytes of deltas in one message, unless it has only one.
+    /// The maximum size of the deltas in one message, unless it has only one delta.
     pub message_bytes: usize,
-    /// The most memory for recent deltas. For a peer that lacks older ones, the states are compared.
+    /// The maximum memory for the log of recent deltas. If a peer lacks older deltas, the two states are
+    /// reconciled instead.
     pub buffer_bytes: usize,
 }
 
@@ -43,17 +44,18 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The longest that an acknowledgement waits for a batch to travel with. Links count time in these rounds.
+    /// Returns the length of a *round*, the unit in which links count time. It is the longest that an
+    /// acknowledgement waits to be piggybacked on a batch.
     pub(crate) fn round(&self) -> Duration {
         self.timeout / 2
     }
 
-    /// The time from the start until the greeting.
+    /// Returns the time from the node's start until it first contacts its neighbours.
     pub(crate) fn first_round(&self) -> Duration {
         self.interval.min(self.round())
     }
 
-    /// A state of up to this size is cheaper to send than to ask about.
+    /// Returns the size up to which sending the whole state is cheaper than reconciling it.
     pub(crate) fn small_bytes(&self) -> usize {
         self.message_bytes / 256
     }
@@ -75,5 +77,5 @@ impl Options {
     }
 }
 
-/// Well below the longest line that a node reads.
+/// The upper limit of the option `message_bytes`, which is well below the longest line that a node reads.
 const MAX_MESSAGE_BYTES: usize = 16 << 20;

@@ -10,26 +10,28 @@ use maelstrom::NodeId;
 
 use crate::gossip::{link::Link, routing::detours::Search, wire::header::Reach};
 
-/// The rounds for which a node that knows no peer waits to be found. Nodes that have joined it probe it twice in this time.
+/// The number of rounds for which a node without known peers waits to be contacted. Nodes that have joined it
+/// probe it twice in this time.
 const ROUNDS_TO_BE_FOUND: u8 = 8;
-/// A peer may have changes of a node that is no member.
+/// The minimum number of hops to wait for, since a peer may have changes from a node that is not a member.
 const MIN_HOPS: usize = 2;
 
 #[derive(Hash)]
 pub(crate) struct CatchUp {
     is_done: bool,
-    /// No member that can be reached is more hops away.
+    /// An upper bound on the number of hops to any reachable member.
     hops: usize,
-    /// The rounds for which it still waits to be found.
+    /// The number of rounds for which this node still waits to be contacted.
     listening_rounds: u8,
     first_copy: FirstCopy,
 }
 
-/// An empty replica gets the state from one peer, and only then compares it with the others. Otherwise each would send a copy.
+/// The progress of the first state transfer. An empty replica gets the state from one peer, and only then
+/// reconciles with the others. Otherwise every peer would send a full copy.
 #[derive(Hash)]
 enum FirstCopy {
     Wanted,
-    /// The others wait only as long as this copy makes progress.
+    /// A peer is sending its state. The other peers wait only as long as this transfer makes progress.
     Coming {
         source: NodeId,
         idle_rounds: u8,
@@ -56,7 +58,8 @@ impl CatchUp {
         self.hops = hops.max(MIN_HOPS);
     }
 
-    /// Makes it wait for the members that it does not know. The first one to show up may have started empty too.
+    /// Makes this replica wait for members that it does not know yet. The first one to appear may have
+    /// started empty too.
     pub(crate) fn listen(&mut self) {
         self.listening_rounds = ROUNDS_TO_BE_FOUND;
     }

@@ -41,7 +41,8 @@ use crate::gossip::{
 
 /// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
 const CHOSEN_PEERS: &str = "peers";
-/// Enough that two incarnations of a node differ, and few, since each message has two.
+/// The size of an incarnation number: large enough that two incarnations of a node differ, and small because
+/// each message has two.
 const INCARNATION_BITS: u32 = 40;
 
 /// Gossips one field of its owner.
@@ -53,7 +54,7 @@ pub struct Gossiper {
 
 pub(crate) type FirstEdit = Box<dyn FnOnce(&mut Gossiper, &Context<Gossiper>)>;
 
-/// What the part begins with.
+/// The configuration of the gossiping part.
 #[expect(missing_debug_implementations, reason = "it is never kept")]
 pub struct Setup {
     pub(crate) view: Rc<dyn Replicated>,
@@ -62,7 +63,7 @@ pub struct Setup {
     pub(crate) first_edit: Option<FirstEdit>,
 }
 
-/// All that changes.
+/// The mutable state of the gossip protocol.
 #[derive(Hash)]
 pub(crate) struct Memory {
     pub(crate) me: Replica,
@@ -75,7 +76,7 @@ pub(crate) struct Memory {
     pub(crate) forgotten_probes: ForgottenProbes,
     pub(crate) packer: Packer,
     pub(crate) chosen_peers: Option<Vec<NodeId>>,
-    /// `None` until the node shuts down.
+    /// The state of the shutdown. `None` until the node shuts down.
     stopping: Option<Stopping>,
     is_flush_set: bool,
     is_hurry_set: bool,
@@ -155,7 +156,7 @@ impl Gossiper {
         Ok(())
     }
 
-    /// Sends new deltas: at once after a calm time, and otherwise once per interval.
+    /// Sends new deltas: immediately after an idle period, and otherwise once per interval.
     #[event]
     fn flush(&mut self, ctx: &Context<Self>) {
         self.collect(Link::is_in_use);
@@ -167,7 +168,8 @@ impl Gossiper {
         self.end_step(ctx);
     }
 
-    /// An event, so that all changes of the waiting handler leave together.
+    /// Sends new deltas without waiting for the interval. It is an event, so that all changes of the waiting
+    /// handler are sent together.
     #[event]
     fn hurry(&mut self, ctx: &Context<Self>) {
         self.memory.is_hurry_set = false;
@@ -209,7 +211,7 @@ impl Gossiper {
     }
 }
 
-/// What the field asks for.
+/// The methods that the `Gossip` field calls.
 impl Gossiper {
     /// Merges a change of this replica. Returns whether the node sees a change.
     pub(crate) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
@@ -255,7 +257,7 @@ impl Gossiper {
 }
 
 impl Gossiper {
-    /// Lets a round pass on all links. Returns whether that matters for routing.
+    /// Advances all links by one round. Returns whether routing has to be updated.
     fn age_links(&mut self, ctx: &Context<Self>) -> bool {
         let Memory { state, links, catch_up, .. } = &mut self.memory;
         let mut has_changed = false;

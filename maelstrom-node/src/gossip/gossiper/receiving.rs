@@ -69,7 +69,7 @@ impl Gossiper {
         Ok(())
     }
 
-    /// Refuses a new link if there are too many, so that no input takes memory without a limit.
+    /// Rejects a new link if there are too many, so that input can't consume unbounded memory.
     fn admit(&self, ctx: &Context<Self>) -> Result<()> {
         let links = &self.memory.links;
         let is_full = links.len() >= ctx.node_ids().len() + MAX_UNCONFIGURED_NODES;
@@ -83,7 +83,7 @@ impl Gossiper {
         Ok(())
     }
 
-    /// Updates the link to the sender of a message. Returns whether that matters for routing.
+    /// Updates the link to the sender of a message. Returns whether routing has to be updated.
     fn hear(&mut self, sender: &Replica, packet: &Packet) -> bool {
         let before = self.open_link(sender.node()).status();
 
@@ -118,7 +118,8 @@ impl Gossiper {
         }
     }
 
-    /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.
+    /// Queues the acknowledgement of a batch. Returns whether the sender is waiting for it: after a probe, a
+    /// large batch, or many batches.
     fn owe_ack(&mut self, ctx: &Context<Self>, batch: &Batch) -> bool {
         let acks = &mut self.open_link(ctx.sender()).inbox.acks;
         acks.push(batch.number);

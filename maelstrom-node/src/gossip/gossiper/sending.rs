@@ -19,12 +19,12 @@ pub(crate) enum Acks {
     Alone,
 }
 
-/// What the header of one link says about all of them.
+/// A summary of all links, which goes into the header of a message on any of them.
 #[derive(Clone, Copy)]
 pub(super) struct LinkSummary {
-    /// The number of peers to which deltas are on their way.
+    /// The number of peers with deltas in flight.
     behind: usize,
-    /// The least and the second least that the peers have delivered.
+    /// The smallest and the second smallest `Reach` that the peers have delivered.
     least_received: [Reach; 2],
     owes_reports: bool,
 }

@@ -24,10 +24,10 @@ pub(crate) struct Inbox {
     held: BTreeMap<Group, Held>,
 }
 
-/// What has arrived of a group.
+/// The pieces of a group that have arrived so far.
 #[derive(Default, Hash)]
 struct Held {
-    /// By their index.
+    /// The pieces, by their index in the group.
     pieces: BTreeMap<u64, Vec<Delta>>,
     bytes: usize,
 }

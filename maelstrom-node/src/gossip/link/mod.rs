@@ -37,9 +37,9 @@ pub(crate) struct Link {
     pub(crate) inbox: Inbox,
     /// Whether the peer has acknowledged anything, so that the link has worked both ways.
     pub(crate) is_confirmed: bool,
-    /// Whose states have arrived here from the peer.
+    /// The reach of the states that this node has received from the peer.
     pub(crate) received: Reach,
-    /// Whose states the peer has got from here.
+    /// The reach of the states that the peer has received from this node.
     delivered: Reach,
     /// What `delivered` becomes once the peer has the state at this position.
     promised: Option<(Reach, Position)>,
@@ -54,14 +54,14 @@ pub(crate) struct Link {
     setbacks: Option<StallDetector>,
 }
 
-/// All that routing needs to know of a link.
+/// The state of a link, as far as routing needs it.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Status {
     /// The peer has acknowledged nothing for a while.
     Suspected,
     /// The peer answers, but changes do not get through.
     Stalled,
-    /// The link works both ways, and is no part of the graph. So it can serve as a detour.
+    /// The link works in both directions, and is not part of the topology. So it can serve as a detour.
     Spare {
         is_wanted: bool,
     },
@@ -92,7 +92,7 @@ impl Link {
         self.mine
     }
 
-    /// Changes why this end has the link, and tells the other end.
+    /// Changes this end's reason for having the link, and tells the other end.
     pub(crate) fn set_role(&mut self, role: LinkRole) {
         if self.mine != role {
             self.mine = role;
@@ -121,7 +121,8 @@ impl Link {
         matches!(self.status(), Status::Suspected | Status::Stalled)
     }
 
-    /// Whether all changes flow on it: one end wants that, and the peer is not suspected.
+    /// Whether all changes are sent over this link: at least one end wants that, and the peer is not
+    /// suspected.
     pub(crate) fn is_in_use(&self) -> bool {
         self.is_route() && !self.is_suspected()
     }
@@ -131,22 +132,22 @@ impl Link {
         self.is_in_use() || self.mine == LinkRole::Standby && !self.is_suspected()
     }
 
-    /// Whether the state at a position for which a handler waits has yet to be sent on it.
+    /// Whether this link still has to send the state at a position that a handler waits for.
     pub(crate) fn holds_up(&self, awaited: Position) -> bool {
         self.takes_awaited_changes() && self.outbox.collected() < awaited
     }
 
-    /// Whether it only stands by, and so would not notice that its peer fails.
+    /// Whether the link is only on standby, and so would not notice that its peer has failed.
     pub(crate) fn is_idle(&self) -> bool {
         !self.is_in_use() && self.outbox.is_at_rest() && !self.is_unwanted()
     }
 
-    /// Whether the next interval has something to send, if changes flow on it.
+    /// Whether the link has something to send in the next interval, provided that changes are sent over it.
     pub(crate) fn has_news(&self, log: &Log) -> bool {
         self.outbox.has_news(log, self.peer.as_ref())
     }
 
-    /// Whether it can be dropped. An end that still wants it comes back by itself.
+    /// Whether the link can be dropped. If the other end still wants it, that end opens it again.
     pub(crate) fn is_unwanted(&self) -> bool {
         let is_given_up = match self.theirs {
             LinkRole::Neighbour => false,
@@ -156,9 +157,11 @@ impl Link {
         self.mine == LinkRole::Guest && is_given_up
     }
 
-    /// Begins again if a message comes from another replica than the last. That one may lack what the last acknowledged.
+    /// Resets the link if a message comes from another incarnation of the peer, which may lack what the
+    /// previous one acknowledged.
     ///
-    /// A late message of an earlier replica causes this too. Then the answer to the probe comes from the living one.
+    /// A late message from an earlier incarnation causes a reset too. The answer to the next probe then comes
+    /// from the running one.
     pub(crate) fn meet(&mut self, sender: &Replica, log: &Log, new_outbox: impl FnOnce() -> Outbox) {
         if let Some(former) = self.peer.take_if(|peer| peer != sender) {
             let mut setbacks = self.setbacks.unwrap_or(StallDetector::new(log.head()));
@@ -171,7 +174,7 @@ impl Link {
         self.peer = Some(sender.clone());
     }
 
-    /// Takes in what a message says about the link.
+    /// Updates the link from the header of a message.
     pub(crate) fn hear(&mut self, packet: &Packet, my_incarnation: u64) {
         let Packet { header, receipt, .. } = packet;
         self.theirs = header.role;
@@ -216,7 +219,8 @@ impl Link {
         self.delivered
     }
 
-    /// `needed` is what this replica has to receive to catch up.
+    /// Advances the link by one round. `needed` is the reach that this replica has to receive in order to
+    /// catch up.
     pub(crate) fn next_round(&mut self, log: &Log, needed: Reach) {
         self.outbox.next_round(log);
 
@@ -245,7 +249,7 @@ impl Link {
         self.is_in_use() && self.received < reach
     }
 
-    /// Whether it needs no further round.
+    /// Whether the link has no pending work, and so needs no further round.
     pub(crate) fn is_at_rest(&self) -> bool {
         self.inbox.acks.is_empty() && self.outbox.is_at_rest() && !self.is_watched()
     }
@@ -255,7 +259,7 @@ impl Link {
         self.is_in_use() && self.outbox.known() < log.head()
     }
 
-    /// Whether one end wants all changes to flow on it.
+    /// Whether at least one end wants all changes to be sent over this link.
     fn is_route(&self) -> bool {
         self.mine.is_route() || self.theirs.is_route()
     }
@@ -267,7 +271,7 @@ impl Link {
         self.setbacks.take_if(|setbacks| !is_route || setbacks.are_over(self.outbox.known(), has_relayed));
     }
 
-    /// Whether silence could hide something that this end has to act on.
+    /// Whether this end has to probe a silent peer, because it would have to react to the peer's failure.
     fn is_watched(&self) -> bool {
         // Only a neighbour greets after a restart.
         let may_be_forgotten = self.mine == LinkRole::Neighbour && self.theirs != LinkRole::Neighbour;

@@ -32,7 +32,7 @@ const ROUNDS_TO_GIVE_UP: u8 = 40;
 #[derive(Hash)]
 pub(crate) struct Outbox {
     pub(crate) window: Window,
-    /// The position up to which the state is on its way. `None` until a repair begins.
+    /// The log position up to which the state is queued or in flight. `None` until a repair begins.
     cursor: Option<Position>,
     /// The groups that the peer is not known to have merged, oldest first.
     unmerged: VecDeque<Span>,
@@ -58,7 +58,7 @@ struct Span {
 }
 
 impl Outbox {
-    /// Returns the outbox for a peer of which nothing is known.
+    /// Returns the outbox for a peer whose state is unknown.
     pub(crate) fn new(log: &Log, roster: &Roster, options: &Options) -> Self {
         Self {
             window: Window::new(),
@@ -78,7 +78,7 @@ impl Outbox {
         self.unmerged.front().map_or(self.collected(), |span| span.start)
     }
 
-    /// Returns the position up to which the state is on its way.
+    /// Returns the log position up to which the state is queued or in flight.
     pub(crate) fn collected(&self) -> Position {
         self.cursor.unwrap_or(0)
     }
@@ -87,7 +87,7 @@ impl Outbox {
         !self.unreported.is_empty() || !self.window.is_empty(Lane::Reports)
     }
 
-    /// Whether it needs no further round.
+    /// Whether the outbox has no pending work, and so needs no further round.
     pub(crate) fn is_at_rest(&self) -> bool {
         !self.window.is_waiting() && !self.repair.as_ref().is_some_and(Repair::is_put_off)
     }
@@ -150,7 +150,8 @@ impl Outbox {
         }
     }
 
-    /// A question is acknowledged at once, with its answer. So no message acknowledges two.
+    /// Handles a receipt, and the answer to a question. A question is acknowledged at once, with its answer,
+    /// so no message acknowledges two.
     pub(crate) fn acknowledge(&mut self, receipt: &Receipt, answer: &Answer) {
         for &number in &receipt.acks {
             if let Some(Load::Question(slice, _)) = self.window.acknowledge(number, receipt.merged) {
@@ -189,7 +190,8 @@ impl Outbox {
         }
     }
 
-    /// Lets a round pass for undeliverable pieces, which hold up all later changes. Returns the size of one that has just become so.
+    /// Advances the undeliverable pieces, which block all later changes, by one round. Returns the size of a
+    /// piece that has just become undeliverable.
     ///
     /// Once such a piece is outdated, a repair takes the place of all groups. The log would not do, since the change that has
     /// replaced the value may have come from this peer.
@@ -261,7 +263,8 @@ impl Outbox {
         self.missing = VecDeque::new();
     }
 
-    /// A peer that was never heard may not exist, and is not worth a snapshot.
+    /// Whether the peer needs a repair. A peer that has never been heard from may not exist, and is not worth
+    /// a snapshot.
     fn needs_repair(&self, log: &Log, peer: Option<&Replica>) -> bool {
         peer.is_some() && self.covered_cursor(log).is_none() && !self.is_repairing()
     }
@@ -274,7 +277,8 @@ impl Outbox {
         self.cursor.filter(|cursor| log.covers(*cursor))
     }
 
-    /// While the link is slower than the changes, they stay in the log. The more are collected at once, the more are superseded.
+    /// Returns the log position from which changes are due to be collected. While the link is slower than the
+    /// changes, they stay in the log, since a larger collection has more superseded deltas to drop.
     fn uncollected_since(&self, log: &Log) -> Option<Position> {
         self.covered_cursor(log).filter(|cursor| self.changes.is_empty() && *cursor < log.head())
     }

@@ -56,7 +56,8 @@ impl Packer {
             .collect()
     }
 
-    /// A delta that is too large for a message gets one of its own.
+    /// Splits deltas into pieces that fit into a message. A delta that is too large for a message gets a
+    /// piece of its own.
     fn cut(&self, deltas: Vec<Delta>) -> Vec<Vec<Delta>> {
         let mut batches = Vec::new();
         let mut batch = Vec::new();

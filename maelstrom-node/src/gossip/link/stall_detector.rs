@@ -5,7 +5,8 @@
 
 use crate::gossip::state::log::Position;
 
-/// A peer that restarts once is given the time to catch up.
+/// The number of peer restarts after which a link counts as stalled. A peer that restarts once is given time
+/// to catch up.
 const RESTARTS_TO_STALL: u8 = 2;
 
 /// The timeouts and peer restarts on a link since it last worked. Unlike the rest of the link's state, it

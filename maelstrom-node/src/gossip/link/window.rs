@@ -17,7 +17,7 @@ const ROUNDS_TO_SUSPECT: u8 = 5;
 
 /// A piece is sent again at once when this many pieces of later groups have arrived before it, as in TCP's fast retransmit.
 pub(crate) const OVERTAKES_TO_RESEND: usize = 2;
-/// Limits the cost of a piece that never arrives.
+/// The maximum number of fast retransmissions of a piece, which limits the cost of one that never arrives.
 const MAX_FAST_RESENDS: u8 = 3;
 /// An overdue piece is undeliverable after this many rounds in which later batches have arrived, and all of them were smaller.
 const ROUNDS_TO_UNDELIVERABLE: u8 = 5;
@@ -65,7 +65,8 @@ struct Sent {
     load: Load,
     rounds_left: u8,
     is_overdue: bool,
-    /// The latest batch at the time of its last fast resend, or else this one.
+    /// The number of the latest batch at the time of this batch's last fast retransmission, or else this
+    /// batch's own number.
     latest_before: Number,
     /// The pieces of later groups that were sent after that, and wait for this one at the peer.
     overtakes: usize,
@@ -85,7 +86,7 @@ impl Window {
         self.waited >= self.patience
     }
 
-    /// Whether it has sent something, or is about to, that needs an acknowledgement.
+    /// Whether the window has sent, or is about to send, something that needs an acknowledgement.
     pub(crate) fn is_waiting(&self) -> bool {
         self.must_probe || !self.unacknowledged.is_empty()
     }
@@ -266,7 +267,7 @@ impl Sent {
         }
     }
 
-    /// Returns the end of its group.
+    /// Returns the end position of the batch's group.
     fn end(&self) -> Option<Position> {
         self.load.piece().map(|piece| piece.place.group.end)
     }

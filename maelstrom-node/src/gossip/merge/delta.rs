@@ -23,7 +23,7 @@ use super::json::is_preserved;
 #[derive(Clone)]
 pub(crate) struct Delta(OwnedJson);
 
-/// What becomes of a delta that this version decodes and encodes again.
+/// How much of a delta survives when this version decodes it and encodes it again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Fidelity {
     Exact,
@@ -42,7 +42,8 @@ impl Delta {
     /// Encodes a delta that has come from JSON.
     ///
     /// # Panics
-    /// If it is no JSON, such as a map with tuples as keys. That is a mistake in its type.
+    /// If the delta can't be written as JSON, such as a map with tuples as keys. That is a mistake in its
+    /// type.
     pub(crate) fn encode<D: Serialize>(delta: &D) -> Self {
         match OwnedJson::of(delta) {
             Ok(json) => Self(json),
@@ -58,7 +59,7 @@ impl Delta {
         self.0.as_raw()
     }
 
-    /// Returns its size in a message, with the comma.
+    /// Returns the delta's size in a message, including the comma.
     pub(crate) fn bytes(&self) -> usize {
         self.0.get().len() + 1
     }
@@ -67,7 +68,7 @@ impl Delta {
         stable_hash(self.0.get())
     }
 
-    /// Compares it with the copy that this version has made of it.
+    /// Compares the delta with the copy that this version has made by decoding and encoding it.
     pub(crate) fn fidelity(&self, copy: &Self) -> Fidelity {
         if self == copy {
             return Fidelity::Exact;

@@ -10,14 +10,14 @@ use crate::gossip::{Merge, Replica};
 /// passes it to [`apply`](Self::apply).
 pub struct Edit<'e, T: Merge>(Box<dyn Place<T> + 'e>);
 
-/// Where a value is, and where its deltas go.
+/// The location of an edited value, and the destination of its deltas.
 pub(crate) trait Place<T: Merge> {
     fn get(&self) -> Option<&T>;
     fn apply(&mut self, delta: T::Delta) -> bool;
     fn replica(&self) -> Replica;
     fn unix_time(&self) -> Duration;
 
-    /// Panics if a write would be refused for what it erases. It is not applied.
+    /// Panics if a write would be refused because it erases unknown data. The write is not applied.
     fn check_write(&self, _write: T::Delta) {}
 
     /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
@@ -73,7 +73,8 @@ impl<'e, T: Merge> Edit<'e, T> {
         self.0.sealed_keys(removal)
     }
 
-    /// Returns whether the keys and elements of an author are surely what they seem. Only then a write may replace or continue them.
+    /// Returns whether this version reads the keys and elements that a replica wrote without loss. Only then
+    /// may a write replace or continue them.
     pub(crate) fn understands(&self, author: &Replica) -> bool {
         !self.is_partial() || *author == self.replica()
     }

@@ -19,7 +19,7 @@ use crate::gossip::{
     wire::{Answer, Question},
 };
 
-/// The least number of pieces into which a slice is split.
+/// The minimum number of pieces into which a slice is split.
 const MIN_PIECES: usize = 4;
 
 #[derive(Hash)]
@@ -56,7 +56,7 @@ impl Repair {
         self.unasked.pop().map(|slice| (slice.clone(), self.snapshot.question(slice)))
     }
 
-    /// Takes in the answer about a slice.
+    /// Processes the peer's answer about a slice.
     pub(crate) fn learn(&mut self, slice: Slice, answer: &Answer) {
         match answer {
             Answer::Empty => self.send_whole(slice),

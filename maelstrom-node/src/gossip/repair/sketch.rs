@@ -12,10 +12,11 @@ use crate::gossip::routing::peers::scramble;
 const ROWS: usize = 4;
 const COLUMNS: u8 = 12;
 const CELLS: usize = ROWS * COLUMNS as usize;
-/// An id, and 32 check bits.
+/// The size of a cell: an id, and 32 check bits.
 const CELL_BYTES: usize = 12;
 
-/// A difference of this many ids can nearly always be read, and one of twice as many hardly ever.
+/// The size of the difference that a sketch can nearly always decode. It can hardly ever decode one of twice
+/// this size.
 pub(crate) const CAPACITY: usize = 20;
 /// The size of a sketch in a message, as Base64.
 pub(crate) const WIRE_BYTES: usize = CELLS * CELL_BYTES * 4 / 3;

@@ -14,9 +14,9 @@ use crate::gossip::{
 pub(crate) struct Snapshot {
     pub(crate) position: Position,
     pub(crate) bytes: usize,
-    /// In the order of `Merge::deltas`.
+    /// The deltas, in the order of `Merge::deltas`.
     pub(crate) deltas: Vec<Delta>,
-    /// Ascending.
+    /// The ids of the deltas, in ascending order.
     pub(crate) ids: Vec<u64>,
     /// For each id, the index of its delta.
     pub(crate) places: Vec<usize>,
@@ -31,7 +31,7 @@ impl Snapshot {
 
         let mut entries: Vec<(u64, usize)> = deltas.iter().map(Delta::id).zip(0..).collect();
         entries.sort_unstable();
-        // Twins would cancel each other in a sketch.
+        // Duplicate ids would cancel each other out in a sketch.
         entries.dedup_by_key(|(id, _)| *id);
 
         let (ids, places) = entries.into_iter().unzip();

@@ -17,14 +17,14 @@ use super::{
 };
 use crate::gossip::link::{Link, Status};
 
-/// A node probes no more unreachable members in one round.
+/// The maximum number of unreachable members that a node probes in one round.
 pub(super) const MAX_PROBES: usize = 8;
 /// A node probes the same member at most once in this many rounds.
 const MIN_PERIOD: usize = 3;
 /// The rounds that the answer to a probe may take.
 const ROUNDS_TO_ANSWER: usize = 2;
 
-/// What one node knows of the cluster. Nodes are indices of `members`.
+/// One node's view of the cluster's links. Nodes are indices into `members`.
 pub(crate) struct Map<'m> {
     pub(crate) me: usize,
     pub(crate) members: &'m [NodeId],
@@ -32,7 +32,7 @@ pub(crate) struct Map<'m> {
     pub(crate) links: &'m BTreeMap<NodeId, Link>,
 }
 
-/// The search for a way to the members that no working path leads to.
+/// The schedule of probes to the members that no working path leads to.
 ///
 /// The reachable nodes take turns, so an unreachable one gets about one probe in a round, and in time one from each.
 #[derive(Default, Hash)]
@@ -153,7 +153,8 @@ impl Search {
         self.unreachable.is_empty()
     }
 
-    /// Whether some unreachable members may just not have been asked yet.
+    /// Whether the first pass of probes is still running, so that some unreachable members may just not have
+    /// been probed yet.
     pub(crate) fn is_first_pass(&self) -> bool {
         self.first_pass_rounds > 0
     }
@@ -199,7 +200,7 @@ impl Components {
         node
     }
 
-    /// Returns whether the ends were apart.
+    /// Unites the components of an edge's ends. Returns whether they were separate.
     fn join(&mut self, Edge(one, other): Edge) -> bool {
         let one = self.root(one);
         let other = self.root(other);

@@ -112,7 +112,7 @@ impl Gossiper {
         roster.reported().filter(|node| roster.is_forgotten(node) && is_allowed(node)).cloned().collect()
     }
 
-    /// Returns a number of hops within which all members are that can be reached.
+    /// Returns an upper bound on the number of hops to any reachable member.
     fn hops_to_farthest(&self, ctx: &Context<Self>) -> usize {
         let Memory { roster, links, .. } = &self.memory;
         let members = roster.members();
@@ -153,7 +153,8 @@ impl Gossiper {
             let detours = Map { me, members: &members, roster, links }.route(&graph, search);
             let neighbours = graph.iter().filter_map(|edge| edge.other_end(me));
 
-            // A stalled detour stays. Otherwise the search would find it again, and take it for a working one.
+            // A stalled detour stays. Otherwise the search would find it again, and mistake it for a working
+            // one.
             let stalled = links
                 .iter()
                 .filter(|(_, link)| link.role() == LinkRole::Detour && link.status() == Status::Stalled);

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::gossip::{merge::delta::stable_hash, wire::Reports};
 
-/// The number of nodes beyond those in `init`, so that no input takes memory without a limit.
+/// The maximum number of members beyond those listed in `init`, so that input can't consume unbounded memory.
 pub(crate) const MAX_UNCONFIGURED_NODES: usize = 4_096;
 /// The key of the terms of the nodes that have joined or were forgotten.
 const MEMBERS: &str = "members";
@@ -30,7 +30,8 @@ pub(crate) struct Roster {
 /// What is known of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Report {
-    /// Rises when the node is forgotten, and when it returns. So it is even for a member.
+    /// A counter that is incremented when the node is forgotten, and again when it returns. So it is even for
+    /// a member.
     term: u64,
     version: u64,
     /// The neighbours that do not answer the node, or to which its link is stalled.
@@ -57,7 +58,7 @@ impl Roster {
         Ok(Self { configured, checksum, role, reports, news: Vec::new() })
     }
 
-    /// Stores what `init` would not tell after a restart.
+    /// Stores the membership changes, which `init` would not contain after a restart.
     pub(crate) fn store(&self, storage: Storage<'_>) {
         let terms = self.reports.iter().map(|(node, report)| (node, report.term));
         let terms: Vec<_> =
@@ -138,7 +139,7 @@ impl Roster {
         self.merge(node, Report { term, ..Report::default() });
     }
 
-    /// Makes this node a member again if it was forgotten, since it runs.
+    /// Makes this node a member again if the others have forgotten it, since it is evidently running.
     pub(crate) fn stay(&mut self, me: &NodeId) {
         if self.is_forgotten(me) {
             let term = self.reports[me].term.wrapping_add(1);
@@ -173,7 +174,8 @@ pub(crate) fn index_in(nodes: &[NodeId], node: &NodeId) -> Option<usize> {
     nodes.binary_search_by_key(&rank(node), rank).ok()
 }
 
-/// Nodes may have been told of each other in different orders. This one puts `n2` before `n10`.
+/// Returns the sort key of a node, which puts `n2` before `n10`. A fixed order is needed because nodes may
+/// have been told of each other in different orders.
 fn rank(node: &NodeId) -> (usize, &str) {
     (node.len(), node)
 }

@@ -5,18 +5,18 @@ use maelstrom::{Result, storage::Storage};
 use super::store::Store;
 use crate::gossip::merge::delta::{Delta, total_bytes};
 
-/// A shorter log is not worth compacting.
+/// The size below which the stored log is not compacted.
 const MIN_BYTES: usize = 4 << 10;
 
 #[derive(Hash)]
 pub(crate) struct Disk {
     bytes: usize,
-    /// The size when it was last seen whether the state is much smaller.
+    /// The size of the log at the last check for compaction.
     checked_bytes: usize,
 }
 
 impl Disk {
-    /// Returns it with the stored deltas.
+    /// Opens the stored log, and returns it with its deltas.
     pub(crate) fn open(storage: Storage<'_>) -> Result<(Self, Vec<Delta>)> {
         let deltas = storage.entries(..)?;
 

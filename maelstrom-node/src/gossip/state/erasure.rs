@@ -85,7 +85,8 @@ impl ErasureCheck {
     }
 }
 
-/// The declarations are among the deltas that the store hashes.
+/// Hashes only the ids of the partial writes, since the declarations are among the deltas that the store
+/// hashes.
 impl Hash for ErasureCheck {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.partial_writes.keys().for_each(|write| write.hash(hasher));

@@ -11,13 +11,15 @@ use crate::gossip::{
     merge::delta::{Delta, Fidelity},
 };
 
-/// The number of changes of a replica so far. It names the state that the replica had then; at 0 that is empty.
+/// A position in the delta log: the number of changes that a replica has had so far. It identifies the
+/// replica's state at that point, which at 0 is empty.
 pub(crate) type Position = u64;
 
 /// The memory of an entry, without the text of its delta.
 const ENTRY_BYTES: usize = 64;
 
-/// One log serves all peers, each of which has a position in it. So a suspected peer costs no memory of its own.
+/// The log of recent deltas. One log serves all peers, each of which has a position in it, so a suspected
+/// peer costs no extra memory.
 #[derive(Hash)]
 pub(crate) struct Log {
     /// The position before the first entry.
@@ -32,7 +34,7 @@ pub(crate) struct Log {
 pub(crate) struct Entry {
     pub(crate) delta: Delta,
     pub(crate) fidelity: Fidelity,
-    /// The peer that has sent it, and so does not need it.
+    /// The peer that sent the delta, and so does not need it.
     pub(crate) source: Option<Replica>,
 }
 
@@ -63,12 +65,12 @@ impl Log {
         self.start + self.entries.len() as u64
     }
 
-    /// Whether it has all deltas since a position.
+    /// Whether the log has all deltas since a position.
     pub(crate) fn covers(&self, position: Position) -> bool {
         self.start <= position
     }
 
-    /// Whether it has all deltas ever, in no more than this many bytes.
+    /// Whether the log has every delta since the empty state, in no more than this many bytes.
     pub(crate) fn is_whole_within(&self, bytes: usize) -> bool {
         self.covers(0) && self.bytes <= bytes
     }

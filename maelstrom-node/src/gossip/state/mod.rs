@@ -32,7 +32,7 @@ use crate::gossip::{
 
 /// The number of different errors about unreadable deltas that are logged.
 const MAX_LOGGED_ERRORS: usize = 64;
-/// A snapshot is made anew once the changes since have this share of its size.
+/// A snapshot is rebuilt once the changes since its creation exceed its size divided by this number.
 const STALE_SHARE: usize = 16;
 
 pub(crate) type OnChange = Box<dyn Fn(Vec<Decoded>)>;
@@ -46,7 +46,7 @@ pub(crate) struct State {
     owner: Owner,
 }
 
-/// A snapshot takes a pass over the state, so the comparisons with all peers share one.
+/// A snapshot that the repairs of all peers share, since creating one takes a pass over the state.
 #[derive(Hash)]
 struct CachedSnapshot {
     snapshot: Rc<Snapshot>,
@@ -54,7 +54,7 @@ struct CachedSnapshot {
     is_in_use: bool,
 }
 
-/// What the node is told. The protocol depends on none of it.
+/// The state of the notifications to the owning node. The protocol depends on none of it.
 struct Owner {
     field: &'static str,
     on_change: Option<OnChange>,
@@ -171,7 +171,7 @@ impl State {
         self.cached.take_if(|cached| !mem::take(&mut cached.is_in_use));
     }
 
-    /// Whether it needs no further round.
+    /// Whether the state has no pending work, and so needs no further round.
     pub(crate) fn is_at_rest(&self) -> bool {
         self.cached.is_none()
     }

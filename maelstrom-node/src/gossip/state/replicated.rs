@@ -29,7 +29,7 @@ impl WriteId {
     }
 }
 
-/// Any [`Merge`].
+/// A type-erased [`Merge`].
 pub(crate) trait Replicated: Any {
     /// Returns a delta in this version's type, and as this version would write it.
     fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)>;

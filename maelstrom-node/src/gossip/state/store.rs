@@ -26,15 +26,16 @@ use crate::gossip::{
     types::foreign::Foreign,
 };
 
-/// Fewer originals are not worth a pass over the state.
+/// The minimum number of new originals between two passes that drop the superseded ones. Fewer are not worth
+/// a pass over the state.
 const MIN_ORIGINALS: usize = 256;
 
 pub(crate) struct Store {
-    /// What the node reads. Its field shares it between the steps of the protocol.
+    /// The state that the node reads. The `Gossip` field shares it between the steps of the protocol.
     view: Rc<dyn Replicated>,
     /// The merge of the deltas that are fully understood or sealed, once the view has others too.
     understood: Option<Box<dyn Replicated>>,
-    /// The deltas that are neither.
+    /// The deltas that are neither fully understood nor sealed, and are kept verbatim.
     verbatim: BTreeSet<Delta>,
     erasure: ErasureCheck,
     /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
@@ -48,7 +49,7 @@ pub(crate) struct Store {
 /// The effect of a delta.
 #[derive(Clone, Copy)]
 pub(crate) struct Merged {
-    /// Whether the replica did not have it, so that it is to be stored and passed on.
+    /// Whether the delta is new to the replica, and so has to be stored and forwarded.
     pub(crate) is_new: bool,
     /// Whether the node sees a change.
     pub(crate) is_visible: bool,
@@ -174,7 +175,8 @@ impl Store {
         deltas
     }
 
-    /// Returns deltas with the same effect as these entries. Of a hundred steps of a counter, only the last has to travel.
+    /// Compacts log entries into deltas with the same effect. Of a hundred increments of a counter, only the
+    /// last has to be sent.
     pub(crate) fn join<'e>(&self, entries: impl Iterator<Item = &'e Entry>) -> Vec<Delta> {
         let entries: Vec<&Entry> = entries.collect();
         let written: Vec<Delta> = entries.iter().map(|entry| entry.delta.clone()).collect();

@@ -27,7 +27,7 @@ pub struct GrowCounter {
     shares: BTreeMap<Replica, u64>,
 }
 
-/// The sum of a replica's changes. Their number tells which of two sums is the later one.
+/// The sum of one replica's changes, with their count. The count shows which of two sums is the later one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Share {
     changes: u64,
@@ -204,7 +204,8 @@ impl<'de> Deserialize<'de> for GrowCounter {
     }
 }
 
-/// Leaves out the sum of a copy, which the shares of the original have already.
+/// Returns the sums of real replicas. It leaves out the sum of a deserialized copy, which the original's sums
+/// already include.
 fn authored<S>(shares: &BTreeMap<Replica, S>) -> impl Iterator<Item = (&Replica, &S)> {
     let nobody = Replica::nobody();
     shares.iter().filter(move |(replica, _)| **replica != nobody)

@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::sealed::{Sealed, SealedUpdates};
 use crate::gossip::Replica;
 
-/// The name of one insertion: the replica that made it, and its number among that replica's insertions.
+/// The unique id of one insertion: the replica that made it, and its sequence number at that replica.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Dot {
     pub(super) replica: Replica,

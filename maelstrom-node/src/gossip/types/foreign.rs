@@ -1,7 +1,8 @@
 //! [`Foreign`], the readable parts of a delta that another version wrote, and that this version can't fully
 //! decode.
 //!
-//! The keys and dots around an unknown field or variant can still be read. So a set or a map can file the delta where it belongs.
+//! The keys and dots around an unknown field or variant can still be read. So a set or a map can store the
+//! delta under the right key.
 
 use std::collections::BTreeMap;
 
@@ -17,10 +18,10 @@ use crate::gossip::{
     },
 };
 
-/// What this version can tell of a delta of another version.
+/// The parts of another version's delta that this version can read.
 #[derive(Debug)]
 pub struct Foreign<D> {
-    /// The way to its leaf, as far as that can be read.
+    /// The path to the delta's leaf, as far as it can be read.
     pub(crate) path: Path,
     /// A delta that serializes without any loss, if a type with removal has the dot to keep it under.
     pub(crate) sealed: Option<D>,
@@ -31,7 +32,7 @@ pub struct Foreign<D> {
 }
 
 impl<D> Foreign<D> {
-    /// Returns that nothing can be told.
+    /// Returns the result for a delta of which nothing can be read.
     pub fn opaque() -> Self {
         Self { path: Path::new(), sealed: None, write: None, unknown_field: None }
     }
@@ -51,7 +52,7 @@ impl<D> Foreign<D> {
         Self { unknown_field, ..inner }.under(&field)
     }
 
-    /// Returns the same for the value that contains this one.
+    /// Returns the corresponding result for the value that contains this one.
     pub fn map<E>(mut self, wrap: impl FnOnce(D) -> E) -> Foreign<E> {
         let sealed = self.sealed.take().map(wrap);
         self.sealed_as(sealed)
@@ -98,7 +99,7 @@ pub(super) fn parse<'j, T: Deserialize<'j>>(json: RawJson<'j>) -> Option<T> {
     serde_json::from_str(json.get()).ok()
 }
 
-/// Whether what was read from some JSON has all that it says.
+/// Whether a value that was deserialized from this JSON has kept all of its data.
 fn is_read_in_full(original: RawJson<'_>, copy: &impl Serialize) -> bool {
     // `to_value` would widen an `f32` to other digits.
     let copy = Delta::encode(copy).json().to_value().ok();

@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::foreign::{Foreign, leaf_id, read_leaf};
 use crate::gossip::Merge;
 
-/// The way from a value to something within it, as the JSON of each field, key and element.
+/// The path from a value to something within it, as the JSON of each field, key and element.
 pub(crate) type Path = Vec<String>;
 
 /// The structure of a value, as a map with removal needs to know it: the type of [`Merge::NESTING`].
@@ -35,7 +35,7 @@ pub trait Nested {
     /// report a missing `Default` twice.
     type Delta;
 
-    /// Returns what a delta does that an edit of a view has made.
+    /// Returns the effect of a delta that was made by editing a view.
     fn effect(delta: &Self::Delta) -> Effect;
 
     /// Adds a write to a view, or `amount` to the counter that the delta leads to. Returns whether the leaf has changed.
@@ -158,42 +158,42 @@ pub const fn of<T: Merge + Nested<Delta = <T as Merge>::Delta>>() -> Nesting<T> 
     }
 }
 
-/// Is [`Nested::effect`] for any type.
+/// Calls [`Nested::effect`] for any type.
 pub fn effect<T: Merge>(delta: &T::Delta) -> Effect {
     (T::NESTING.effect)(delta)
 }
 
-/// Is [`Nested::show`] for any type.
+/// Calls [`Nested::show`] for any type.
 pub fn show<T: Merge>(view: &mut T, delta: T::Delta, amount: i128) -> bool {
     (T::NESTING.show)(view, delta, amount)
 }
 
-/// Is [`Nested::hide`] for any type.
+/// Calls [`Nested::hide`] for any type.
 pub fn hide<T: Merge>(view: &mut T, delta: &T::Delta, kept: usize) {
     (T::NESTING.hide)(view, delta, kept);
 }
 
-/// Is [`Nested::claim`] for any type.
+/// Calls [`Nested::claim`] for any type.
 pub fn claim<T: Merge>(value: &T, delta: &mut T::Delta) -> Claim<T::Delta> {
     (T::NESTING.claim)(value, delta)
 }
 
-/// Is [`Nested::read_foreign`] for any type.
+/// Calls [`Nested::read_foreign`] for any type.
 pub fn read_foreign<T: Merge>(json: RawJson<'_>) -> Foreign<T::Delta> {
     (T::NESTING.read_foreign)(json)
 }
 
-/// Is [`Nested::overwritten`] for any type, and for a value that may be missing.
+/// Calls [`Nested::overwritten`] for any type, and for a value that may be missing.
 pub fn overwritten<T: Merge>(value: Option<&T>, delta: &T::Delta) -> Vec<u64> {
     value.map_or_else(Vec::new, |value| (T::NESTING.overwritten)(value, delta))
 }
 
-/// Is [`Nested::fields`] for any type.
+/// Calls [`Nested::fields`] for any type.
 pub fn fields<T: Merge>() -> Vec<String> {
     (T::NESTING.fields)()
 }
 
-/// Is [`Nested::fields`] for a struct, given the name of each field and the fields within it.
+/// Implements [`Nested::fields`] for a struct, given the name of each field and the fields within it.
 pub fn fields_of_struct(fields: &[(&str, Vec<String>)]) -> Vec<String> {
     let mut names = Vec::new();
 
@@ -221,7 +221,7 @@ pub(crate) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool 
     !show(&mut view, earlier, 0)
 }
 
-/// Is [`Nested::hide`] for a map.
+/// Implements [`Nested::hide`] for a map.
 pub(super) fn hide_in<K: Ord, V: Merge>(map: &mut BTreeMap<K, V>, key: &K, delta: &V::Delta, kept: usize) {
     if kept == 0 {
         map.remove(key);

@@ -39,13 +39,13 @@ pub struct OrSet<T> {
 pub struct OrSetDelta<T> {
     inserted: Option<(T, Dot)>,
     removed: Vec<DotRange>,
-    /// Not serialized.
+    /// The elements that the delta has removed, for `on_change`. Not serialized.
     removed_elements: Vec<T>,
     /// Whether it removes only what an insertion has replaced. Not serialized.
     is_replacement: bool,
     /// Whether it removes all elements, for an `AwMap` around the set. Not serialized.
     is_clearing: bool,
-    /// If there is one, the other fields are empty.
+    /// An update that this version can't read. If there is one, the other fields are empty.
     sealed: Option<Box<Sealed<T>>>,
 }
 

@@ -214,7 +214,8 @@ fn is_later<T: PartialEq + Serialize + DeserializeOwned>(
 ///
 /// Stored registers were merged by their plain JSON, so only a value without a fixed order, such as a `HashSet`, is sorted.
 fn rank<T: Serialize + DeserializeOwned>(value: &T) -> String {
-    /// A set of two elements keeps its order in every second copy.
+    /// The number of copies that are compared to detect a value without a fixed order. A set of two elements
+    /// keeps its order in every second copy.
     const COPIES: usize = 40;
 
     let encode = |value: &T| serde_json::to_string(value).unwrap_or_default();

@@ -16,7 +16,7 @@ pub(super) type NoRemovals = [DotRange; 0];
 
 #[derive(Debug, Clone)]
 pub(super) struct Sealed<K> {
-    /// `None` if it can't be read.
+    /// The update's key, or `None` if this version can't read it.
     pub(super) key: Option<K>,
     pub(super) dot: Dot,
     pub(super) delta: Verbatim,
@@ -33,7 +33,7 @@ pub(super) struct SealedUpdates<K> {
 }
 
 impl<K> Sealed<K> {
-    /// Returns it in a box, since few deltas have one.
+    /// Creates a sealed update. It is boxed, since few deltas have one.
     pub(super) fn boxed(key: Option<K>, dot: Dot, json: RawJson<'_>) -> Box<Self> {
         Box::new(Self { key, dot, delta: Verbatim::new(json) })
     }
@@ -80,7 +80,7 @@ impl<K: Ord + Clone> SealedUpdates<K> {
         self.by_dot.range((range.first().clone(), None)..).take_while(|(dot, _)| range.contains(dot))
     }
 
-    /// Returns whether it is new.
+    /// Adds a sealed update. Returns whether it is new.
     pub(super) fn insert(&mut self, Sealed { key, dot, delta }: Sealed<K>) -> bool {
         self.by_dot.insert((dot.clone(), key.clone()));
         self.by_key.entry(key).or_default().insert((dot, delta))

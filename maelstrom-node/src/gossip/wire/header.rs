@@ -8,7 +8,7 @@ use crate::gossip::state::log::Position;
 /// The fourth number in `link`. It means nothing, but peers require it.
 const UNUSED: u64 = 0;
 
-/// What every message says about its link.
+/// The link metadata that every gossip message carries.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Header {
     /// The [incarnation](crate::gossip::Replica) of the sender.
@@ -34,12 +34,12 @@ pub(crate) enum LinkRole {
     Detour,
     /// This end keeps the link to count replicas, and sends changes on it only while a handler waits for them.
     Standby,
-    /// This end only serves the other.
+    /// This end keeps the link only because the other end wants it.
     #[default]
     Guest,
 }
 
-/// Whose states the receiver has got from the sender since they met.
+/// The set of nodes whose states the receiver has got from the sender since the link was established.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Reach {
     #[default]
@@ -76,7 +76,7 @@ impl LinkRole {
 impl Reach {
     pub(crate) const SENDER: Self = Self::Hops(1);
 
-    /// Returns what a node that has got this much can pass on.
+    /// Returns the reach that a node can forward after it has received this reach.
     pub(crate) fn passed_on(self) -> Self {
         match self {
             Self::Nobody => Self::SENDER,
@@ -103,7 +103,7 @@ impl Reach {
     }
 }
 
-/// The header is most of a typical message, so it is a list, and its flags are letters.
+/// Serializes the header as a list, with its flags as letters, because it makes up most of a typical message.
 impl Serialize for Header {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let watching = if self.needs_watching { "b" } else { "" };

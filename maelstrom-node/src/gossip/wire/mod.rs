@@ -50,10 +50,11 @@ use crate::gossip::{merge::delta::Delta, routing::roster::Report, state::log::Po
 /// The number of a batch or a group. A replica uses each once, whichever peer gets it.
 pub(crate) type Number = u64;
 
-/// The number of batches whose acknowledgement nothing waits for.
+/// The batch number that marks a batch whose acknowledgement nobody waits for.
 pub(crate) const UNTRACKED: Number = 0;
 
-/// Why a peer is refused whose protocol has no groups. Its changes would be merged in pieces.
+/// The error text for a peer whose protocol version has no groups. Its changes would be merged piece by
+/// piece.
 pub(crate) const TOO_OLD: &str = "the sender's release of gossip is too old for this node: upgrade all nodes to the release \
                                   that the changelog names first, or stop the whole service to upgrade it";
 
@@ -67,7 +68,7 @@ pub(crate) struct Packet {
     pub(crate) content: Content,
 }
 
-/// What the sender of a message has got from its receiver.
+/// The acknowledgements in a message: what its sender has received from its receiver.
 #[derive(Default)]
 pub(crate) struct Receipt {
     pub(crate) acks: Vec<Number>,
@@ -98,12 +99,12 @@ pub(crate) struct Group {
     pub(crate) after: Position,
     /// The sender's position whose whole state the receiver then has.
     pub(crate) end: Position,
-    /// Tells it from another group with these positions, if it has several batches.
+    /// Distinguishes this group from another with the same positions, if it has several batches.
     pub(crate) number: Number,
     pub(crate) batches: u64,
 }
 
-/// Where a batch belongs.
+/// The position of a batch within its group.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct PlaceInGroup {
     pub(crate) group: Group,
@@ -135,7 +136,7 @@ pub enum Answer {
 }
 
 impl Packet {
-    /// Whether its sender knows no groups.
+    /// Whether the sender's protocol version has no groups.
     pub(crate) fn is_too_old(&self) -> bool {
         let Self { receipt, content, .. } = self;
         let has_deltas = content.batch.as_ref().is_some_and(|batch| !batch.deltas.is_empty());
@@ -150,7 +151,8 @@ impl Packet {
 }
 
 impl Group {
-    /// Whether it has all that the receiver lacks up to its end, and so waits for no other group.
+    /// Whether the group contains everything that the receiver lacks up to its end position, and so waits for
+    /// no other group.
     pub(crate) fn is_independent(self) -> bool {
         self.after == 0
     }

@@ -8,9 +8,9 @@ use crate::{base::error::Error, node::context::AnyContext};
 
 pub(crate) struct Deferred {
     pub(crate) ctx: AnyContext,
-    /// `None` until the handler has committed.
+    /// Whether the handler has had an effect. `None` until the handler has committed.
     has_effect: Cell<Option<bool>>,
-    /// The error of a `Reply` that has failed before that.
+    /// The error of a `Reply` that has failed before the handler committed.
     early_error: Cell<Option<Error>>,
 }
 

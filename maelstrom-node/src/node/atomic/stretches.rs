@@ -1,8 +1,9 @@
 //! Transactions for the `async` code of an atomic node. Each *stretch* of code, from one suspending `.await`
 //! to the next, is one transaction.
 //!
-//! Once a stretch has had an effect, an `Err` undoes nothing, since the last changes may be the refund for the first. The caller then
-//! gets an indefinite error. A read-only call is no effect, and neither is a request that the host could not deliver.
+//! Once a stretch has had an effect, an `Err` undoes nothing, since the last changes may be the refund for
+//! the first. The caller then gets an indefinite error. A read-only call does not count as an effect, and
+//! neither does a request that the host could not deliver.
 
 use std::{
     cell::Cell,
@@ -28,7 +29,7 @@ type Work<'w> = LocalBoxFuture<'w, Result<()>>;
 
 pub(crate) struct Stretches<'w> {
     ctx: &'w AnyContext,
-    /// `None` once it has ended.
+    /// The handler's or task's future. `None` once it has ended.
     work: Option<Work<'w>>,
     /// The committed requests that may write, and how many of them have reached no node.
     sent_writes: usize,
@@ -119,7 +120,7 @@ impl<'w> Stretches<'w> {
         self.has_other_effect || self.sent_writes > self.undelivered_writes.get()
     }
 
-    /// Fails if the stretch is to be undone.
+    /// Polls the work once, as one transaction. Returns an error if the transaction has to be rolled back.
     fn run_stretch(&mut self, waker: &Waker) -> Result<Poll<Result<()>>> {
         let waiters = &self.ctx.runtime().waiters;
         let next_waiter = waiters.next_id();

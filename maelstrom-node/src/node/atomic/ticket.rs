@@ -14,11 +14,12 @@ use std::{
 thread_local! {
     static IS_OPEN: Cell<bool> = const { Cell::new(false) };
     static HAS_NODE: Cell<bool> = const { Cell::new(false) };
-    /// Made on demand, since few transactions need one.
+    /// The ticket of this thread's open transaction. It is created on demand, since few transactions need
+    /// one.
     static ISSUED: RefCell<Option<Ticket>> = const { RefCell::new(None) };
 }
 
-/// Refers to the transaction that has caused something.
+/// A reference to the transaction that has caused a side effect.
 #[derive(Clone, Default)]
 pub(crate) struct Ticket {
     is_undone: Arc<AtomicBool>,
@@ -30,7 +31,8 @@ pub(super) struct Issuer {
     outer: Option<Ticket>,
 }
 
-/// Exists while code has the node: a synchronous handler, or the closure of `with`.
+/// A guard that exists while code has access to the node: in a synchronous handler, or in the closure of
+/// `with`.
 pub(crate) struct NodeAccess {
     had_node: bool,
 }
@@ -41,7 +43,8 @@ impl Ticket {
         IS_OPEN.get().then(|| ISSUED.with_borrow_mut(|issued| issued.get_or_insert_default().clone()))
     }
 
-    /// Returns the ticket for a wake. Without the node, a failing handler may just be unlocking a mutex, which has to hold.
+    /// Returns the ticket to attach to a wake, if the running code has access to the node. Without that
+    /// access, a failing handler may just be unlocking a mutex, and that wake must stay valid.
     pub(super) fn of_wake() -> Option<Self> {
         HAS_NODE.get().then(Self::current)?
     }

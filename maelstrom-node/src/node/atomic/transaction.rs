@@ -17,7 +17,7 @@ use crate::{
     shared_state::{Runtime, keys::HeldReply, output::Failure},
 };
 
-/// Only a mistake should reach it.
+/// The maximum length of a chain of callbacks. Only an endless loop should reach it.
 pub(crate) const MAX_ROUNDS_OF_CALLBACKS: usize = 100_000;
 
 /// How code has ended: with a value, an error or a panic.
@@ -26,12 +26,12 @@ pub(super) type Outcome<T = ()> = thread::Result<Result<T>>;
 /// What the code in a transaction may do.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Access {
-    /// Nothing but reply.
+    /// The code may only reply.
     Read {
         expects_reply: bool,
     },
     Write,
-    /// Write, and keep locals beyond the transaction.
+    /// The code may write, and may keep local variables beyond the transaction.
     Async,
 }
 
@@ -52,7 +52,7 @@ pub(super) struct Committed {
     pub(super) has_other_effect: bool,
 }
 
-/// How much a node has done.
+/// Counters of a node's output and effects at one point in time.
 #[derive(Clone, Copy, PartialEq)]
 struct Mark {
     lines: usize,
@@ -299,7 +299,8 @@ fn report(runtime: &Runtime, doing: &str, text: &str) -> Error {
     runtime.report(Failure::new(doing, text))
 }
 
-/// Stops the node at the end of the step, unless `work` makes the fields and the storage equal. Returns whether it has.
+/// Runs `work`, which must make the fields and the storage equal. If it fails, the node stops at the end of
+/// the step. Returns whether it has succeeded.
 pub(crate) fn or_stop(runtime: &Runtime, work: impl FnOnce() -> Result<()>) -> bool {
     let outcome = catch_unwind(AssertUnwindSafe(work));
     let Err(error) = outcome.unwrap_or_else(|panic| Err(runtime.report_panic(SAVING, panic))) else {

@@ -13,7 +13,7 @@ pub struct Invariant {
     pub condition: Condition,
 }
 
-/// Each function takes the node's state first.
+/// The functions of an invariant. Each takes the node's state as its first argument.
 #[derive(Clone, Copy, Debug)]
 pub enum Condition {
     OfState(fn(&dyn Any) -> bool),

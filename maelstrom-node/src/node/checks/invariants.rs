@@ -28,11 +28,12 @@ use crate::{
 };
 
 pub(super) struct Invariants {
-    /// What their names begin with: `outer.inner.` in a part of a part.
+    /// The prefix of the invariants' names, such as `outer.inner.` in a part of a part.
     prefix: String,
     /// `None` for the node itself, whose state the engine has.
     part: Option<PartState>,
-    /// Each is reported once in a life, or all later handlers would be blamed too.
+    /// The invariants that have held so far. Each is reported only once per incarnation, or all later
+    /// handlers would be reported too.
     unbroken: Vec<&'static Invariant>,
     /// The node at the last check, if an invariant needs that.
     before: Option<Box<dyn Any>>,
@@ -123,7 +124,7 @@ fn report(runtime: &Runtime, name: String, handler: &str, violation: &str) {
     runtime.add_failure(Rule::Invariant(name).broken_by(handler, text));
 }
 
-/// Skips a part that a waiting task has borrowed.
+/// Passes the state of the node or the part to `work`. Skips a part that a suspended task has borrowed.
 fn with_state(part: Option<&PartState>, node: &mut dyn AnyNode, work: &mut dyn FnMut(&dyn Any)) {
     // Collect and discard the durable values that `work` creates. Otherwise the step would report the fields
     // of a copy as durable values that the node forgot to list.
@@ -136,7 +137,7 @@ fn with_state(part: Option<&PartState>, node: &mut dyn AnyNode, work: &mut dyn F
     });
 }
 
-/// Returns the end of a sentence about an invariant, unless it holds.
+/// Evaluates an invariant. If it is violated, returns the end of the sentence that reports that.
 fn violation(condition: Condition, state: &dyn Any, before: Option<&dyn Any>) -> Option<String> {
     let evaluate = || match condition {
         Condition::OfState(holds) => holds(state),

@@ -79,7 +79,8 @@ impl Checks {
         }
     }
 
-    /// Follows the start, each handler, and each poll of a task. An atomic node has committed or undone it by then.
+    /// Runs the checks after the start, each handler, and each poll of a task. An atomic node has committed
+    /// or undone it by then.
     #[inline(never)]
     pub(crate) fn after_handler(
         &self,
@@ -120,7 +121,8 @@ impl Checks {
         self.invariants.take();
     }
 
-    /// An owner learns of a change in a part or in gossip only by a callback, and an `async` handler may only have been queued.
+    /// Whether the check has to wait for more work of this handler. An owner learns of a change in a part or
+    /// in gossip only by a callback, and an `async` handler may only have been queued.
     fn is_handler_unfinished(&self, shared: &Shared) -> bool {
         let mut callbacks = self.callbacks.borrow_mut();
         shared.whole.timers.track_callbacks(&mut callbacks);

@@ -10,10 +10,10 @@ use super::same_data::without_defaults;
 /// Reads two records as a field's type, and returns whether they are equal. Returns `None` if one can't be read.
 pub(super) type Compare<'c> = &'c mut dyn FnMut(&str, &str) -> Option<bool>;
 
-/// The more serious comes last.
+/// The ways in which values can have moved, in ascending order of severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Move {
-    /// The node may not care about the order.
+    /// The elements of a list were reordered. The node may not care about their order.
     WithinList,
     WithinTuple,
 }

@@ -45,7 +45,7 @@ pub(crate) struct Refusals {
     /// What waiting handlers have changed, by the lines of their messages. A handler that is exempt from the
     /// check has `None`. The backlog limits their number.
     waiting: RefCell<BTreeMap<u64, Option<OldValues>>>,
-    /// Whether a field could not be saved, so that changes have no known author any more.
+    /// Whether a field could not be saved, so that changes can no longer be attributed to a handler.
     has_lost_track: Cell<bool>,
 }
 

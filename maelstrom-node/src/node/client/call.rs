@@ -78,7 +78,7 @@ pub struct Call<T: ?Sized, S = reply::Flat, E = Error> {
     runtime: Rc<Runtime>,
     pub(super) caller: Caller,
     pub(super) to: NodeId,
-    /// `None` when it has been sent.
+    /// The request, or `None` once it has been sent.
     pub(super) request: Option<Request>,
     unsent: Unsent,
     reply: Option<BoxFuture<CallOutcome>>,

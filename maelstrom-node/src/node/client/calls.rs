@@ -274,7 +274,7 @@ impl<T: ?Sized, S, E> Detach for Calls<T, S, E> {
     }
 }
 
-/// No type implements this, so `Calls` is no future. It makes rustc say what to await instead.
+/// No type implements this, so `Calls` is not a future. It makes rustc say what to await instead.
 #[diagnostic::on_unimplemented(
     message = "a request to several nodes cannot be awaited itself",
     label = "which replies does it wait for?",

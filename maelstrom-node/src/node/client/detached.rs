@@ -53,7 +53,7 @@ pub fn send_detached(call: impl Detach) {
     note = "a `#[message]` is sent at once, and any other future runs in `ctx.spawn(async move |node, ctx| …)`"
 )]
 pub trait Detach {
-    /// Sends it.
+    /// Sends the request without waiting for its reply.
     fn detach(self);
 }
 

@@ -91,7 +91,8 @@ pub struct PeerHandle<'c, N, To> {
     node: PhantomData<fn() -> N>,
 }
 
-/// The type that a handle was made for. The clients of its parts, modules and protocols can't tell what it implements as a read.
+/// The node type that a handle was created for. The clients of its parts, modules and protocols can't know by
+/// themselves which of its handlers are reads.
 #[derive(Clone, Copy)]
 struct AtomicReceiver {
     messages: &'static Messages,

@@ -32,9 +32,9 @@ use crate::{
     },
 };
 
-/// How long an [adaptive](Request::is_adaptive) call begins new attempts,
+/// The time for which an [adaptive](Request::is_adaptive) call begins new attempts.
 const ADAPTIVE_RETRY_TIME: Duration = Duration::from_secs(30);
-/// and the longest time between two of them.
+/// The maximum time between two attempts of an adaptive call.
 const MAX_ADAPTIVE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The attempts of a call that have had no reply.
@@ -47,7 +47,8 @@ pub(crate) struct Request {
     pub(super) caller: Caller,
     /// What the type of the payload begins with, if the receiver is a part.
     prefix: Box<str>,
-    /// Serialized at once, not when the call is awaited, so that it borrows nothing.
+    /// The payload. It is serialized at once, rather than when the call is awaited, so that the call borrows
+    /// nothing.
     payload: Result<Rc<[u8]>>,
     pub(super) timeout: Duration,
     pub(super) retries: u32,
@@ -73,7 +74,7 @@ pub(super) enum Key {
     Given(Rc<str>),
 }
 
-/// What a call with a numbered key needs to go on with the key's plain form.
+/// The state that a call with a numbered key needs in order to fall back to the key's plain form.
 struct Numbering {
     session: Session,
     prefix: Box<str>,
@@ -385,7 +386,7 @@ fn timed_out(runtime: &Runtime, problem: &dyn fmt::Display, limit: Duration) -> 
     Error::timeout(format_args!("{problem} within {limit:?}"))
 }
 
-/// The problem of a call that times out. The alternate form also names the request.
+/// The error text of a call that times out. The alternate form also names the request.
 struct NoReply<'r> {
     request: &'r Request,
     to: &'r NodeId,

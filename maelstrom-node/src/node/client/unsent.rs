@@ -1,6 +1,7 @@
 //! Reports a call that is dropped before its first poll, and so was never sent.
 //!
-//! A drop can't tell `let _ = call` from an early return that rightly abandons a call. So this is only a hint, which no valid run warns of.
+//! A destructor can't distinguish `let _ = call` from an early return that rightly abandons a call. So this
+//! is only a hint, which a valid run does not warn about.
 
 use std::{rc::Rc, thread};
 

@@ -36,13 +36,14 @@ pub(crate) struct AnyContext {
     /// The claim on the request's idempotency key, held until the reply.
     claim: Cell<Option<Rc<Claim>>>,
     pub(super) expects_reply: bool,
-    /// Kept until the handler has returned, since only then is it known to be a `#[message]`.
+    /// A reply that had no request. It is kept until the handler has returned, since only then is the handler
+    /// known to be a `#[message]`.
     pub(super) missed_reply: Cell<Option<MissedReply>>,
     /// Whether it is the context of a message's own handler, and not that of a task, a timer or an event.
     pub(super) is_of_message: bool,
 }
 
-/// What all contexts of a node share, or all of a part.
+/// The state that all contexts of a node, or of a part, share.
 pub(crate) struct Shared {
     pub(crate) runtime: Rc<Runtime>,
     pub(crate) whole: Rc<WholeNode>,
@@ -52,7 +53,8 @@ pub(crate) struct Shared {
     pub(super) owner: Weak<Self>,
     /// Makes an event of the whole node from one of this part.
     wrap_event: WrapEvent,
-    /// Made with the first injector, which knows the type of the events.
+    /// The queue of injected events. It is created with the first injector, which knows the type of the
+    /// events.
     inbox: OnceCell<Box<dyn AnyInjector>>,
     is_closed: Cell<bool>,
     pub(super) location: Location,
@@ -61,11 +63,12 @@ pub(crate) struct Shared {
     /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
     /// change or replace it in between.
     pub(crate) state: RefCell<Option<Weak<dyn Any>>>,
-    /// The state for handles.
+    /// The slot in which a `Handle` finds the node's state.
     pub(crate) place: Place,
 }
 
-/// What a node shares with its parts. The runtime can't have these, since they know the node's events, fields and parts.
+/// The state that a node shares with its parts. The runtime can't have these, since they know the node's
+/// events, fields and parts.
 pub(crate) struct WholeNode {
     /// The [`Shared`] of the node itself.
     pub(crate) root: Weak<Shared>,
@@ -73,11 +76,11 @@ pub(crate) struct WholeNode {
     pub(crate) parts: RefCell<Vec<Weak<Shared>>>,
     /// Whether an injector was ever made. Most nodes have none, and need not take a lock in each step.
     pub(crate) uses_injectors: Cell<bool>,
-    /// Empty unless the node is atomic.
+    /// The parts with which the node has started. Empty unless the node is atomic.
     pub(crate) kept_parts: RefCell<KeptParts>,
     pub(crate) timers: Rc<Timers>,
     pub(crate) durable: Registry,
-    /// `None` outside of tests, and if the node has nothing to check.
+    /// The checks after each handler. `None` outside of tests, and if the node has nothing to check.
     pub(crate) checks: Option<Box<Checks>>,
     messages: &'static Messages,
 }
@@ -85,7 +88,7 @@ pub(crate) struct WholeNode {
 /// Makes an event of an owner from an event of its part.
 pub(crate) type WrapEvent = Rc<dyn Fn(AnyEvent) -> AnyEvent>;
 
-/// Gives a request that has no reply yet back to the context that it was taken from, also after a panic.
+/// A guard that returns an unanswered request to the context that it was taken from, also after a panic.
 pub(crate) struct BorrowedRequest<'c> {
     borrower: &'c AnyContext,
     owner: &'c AnyContext,
@@ -325,7 +328,8 @@ impl AnyContext {
         self.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
     }
 
-    /// Returns `None` also in a wrapper, whose own handlers are not under test.
+    /// Returns the collector of a derived test, if any. Returns `None` in a wrapper, whose own handlers are
+    /// not under test.
     #[inline]
     pub(crate) fn collector(&self) -> Option<&Collector> {
         self.runtime().collector().filter(|_| self.whole().messages.wrapped.is_none())
@@ -375,7 +379,7 @@ impl AnyContext {
         self.send_reply(&|text| write_json(text, error));
     }
 
-    /// Nothing happens if no reply is expected. A second reply is dropped and logged.
+    /// Sends the reply, unless none is expected. A second reply is dropped and logged.
     #[inline]
     pub(crate) fn send_reply(&self, payload: WritePayload<'_>) {
         let runtime = self.runtime();

@@ -106,7 +106,7 @@ pub struct Later<T>(Rc<Slot<T>>);
 #[must_use = "if it is dropped, the reply is error 13"]
 pub struct Reply<T>(Option<Rc<Slot<T>>>);
 
-/// What the two sides share.
+/// The state that a `Later` and its `Reply` share.
 struct Slot<T> {
     runtime: Rc<Runtime>,
     /// Distinguishes this pair from others, for fingerprints.

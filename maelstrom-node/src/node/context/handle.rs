@@ -131,7 +131,7 @@ impl Place {
     }
 }
 
-/// Returns a value to its owner, also after a panic.
+/// A guard that returns a lent value to its owner, also after a panic.
 struct LendGuard<'l, T> {
     slot: &'l RefCell<Option<T>>,
     owner: &'l mut Option<T>,

@@ -50,7 +50,7 @@ struct Inbox<E> {
 
 struct Injected<E> {
     event: E,
-    /// Only an event from a handler of an atomic node has one.
+    /// The ticket of the transaction that injected the event, if a handler of an atomic node did.
     ticket: Option<Ticket>,
 }
 

@@ -82,7 +82,7 @@ pub struct Context<N: Node> {
 }
 
 impl<N: Node> Context<N> {
-    /// `any` has to be a context of a node of this type.
+    /// Restores the node type of a context. `any` must belong to a node of this type.
     pub(crate) fn typed(any: AnyContext) -> Self {
         Self { any, node: PhantomData }
     }
@@ -364,7 +364,8 @@ pub fn is_same_node<N: Node>(one: &Context<N>, other: &Context<N>) -> bool {
     Rc::ptr_eq(&one.any.shared, &other.any.shared)
 }
 
-/// Brings an event after the input that the driver already has, so that one event can serve many requests.
+/// Schedules an event after the input that the driver has already read, so that one event can serve many
+/// requests.
 pub fn in_next_step<N: Node>(ctx: &Context<N>, event: N::Event) {
     ctx.any.shared.set_timer(Due::InNextStep, Box::new(event));
 }

@@ -10,7 +10,7 @@ use crate::{
     shared_state::{clients::is_reply_subject, dropped::Dropped, sending::WritePayload},
 };
 
-/// A reply to a one-way message that its sender may miss.
+/// A reply to a one-way message, which was dropped although the message's sender may be waiting for it.
 #[derive(Clone, Copy)]
 pub(super) enum MissedReply {
     /// The node has a handler for its type.

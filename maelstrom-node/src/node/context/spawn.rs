@@ -57,7 +57,7 @@ impl<N: Node> Context<N> {
     ///
     /// If `async` handlers of the node take `&self`, the task gets an `Rc` of the node and returns `Result<()>`, and `spawn`
     /// returns nothing.
-    // The type of the task's value is no parameter, so that callers can write `spawn::<W>`.
+    // The type of the task's value is not a type parameter, so that callers can write `spawn::<W>`.
     #[track_caller]
     // rustc quotes the next line if `work` is no such closure, and ignores `on_unimplemented` there.
     pub fn spawn<W>(&self, work: W /* write `async move |node, ctx| { … }` */) -> W::Task
@@ -76,10 +76,10 @@ impl<N: Node> Context<N> {
     note = "add the bound `{N}: Node<State = {N}>`"
 )]
 pub trait ForTasks<N: Node> {
-    /// What a task gets.
+    /// The form in which a task gets its node.
     type Node;
 
-    /// Returns it, within a task.
+    /// Returns the node for a task.
     fn node(ctx: &Context<N>) -> Self::Node;
 }
 
@@ -103,7 +103,7 @@ impl<N: Node> ForTasks<N> for Rc<N> {
 
 /// The closure of a task, in a node with the state `S`.
 pub trait Work<N: Node, S> {
-    /// What it returns, in a `Result`.
+    /// The value that the task returns, within a `Result`.
     type Value;
     /// What `spawn` returns.
     type Task;

@@ -20,14 +20,14 @@ pub(crate) type InnerNames = fn() -> DeclaredType;
 
 /// The inner names of a field that is not flattened.
 pub const NO_NAMES: InnerNames = DeclaredType::default;
-/// The value of a field is not searched for unknown fields.
+/// The `round_trip` of a field whose value is not searched for unknown fields.
 pub const NO_ROUND_TRIP: Option<RoundTrip> = None;
 
 /// A type of message that has a handler.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent options of an annotation")]
 pub struct Handled {
-    /// A method with aliases handles several types.
+    /// The name of the handler's method. A method with aliases handles several types.
     pub method: &'static str,
     pub docs: Docs,
     pub message: Shape,
@@ -79,7 +79,7 @@ pub struct Field {
     pub docs: Docs,
     pub presence: Presence,
     pub inner_names: InnerNames,
-    /// Finds the unknown fields within the value, in a request over HTTP.
+    /// The function that finds the unknown fields within the value, in a request over HTTP.
     pub round_trip: Option<RoundTrip>,
     /// Returns the name of the field's type. Unlike the macro, this function sees through aliases and type
     /// parameters.

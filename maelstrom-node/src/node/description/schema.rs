@@ -20,7 +20,8 @@ pub(super) const REPLIES: &str = "in-replies";
 /// The fields that any body may have.
 const RESERVED: [&str; 4] = ["type", "msg_id", "in_reply_to", "$optional"];
 
-/// A type may be written with other fields than it needs to be read, so each direction has its own definitions.
+/// The schema generators for requests and for replies. A type may be serialized with other fields than it
+/// needs to be deserialized, so each direction has its own definitions.
 pub(super) struct Generators {
     pub(super) of_messages: SchemaGenerator,
     pub(super) of_replies: SchemaGenerator,
@@ -241,7 +242,8 @@ pub(super) fn field_schema(field: &Field, generator: &mut SchemaGenerator) -> Va
     schema
 }
 
-/// A value that fields can't express travels whole, in the spare field that has its name.
+/// Returns the schema of a flattened value. A value that can't be expressed as fields is sent whole, in the
+/// spare field that has its name.
 fn flattened_schema(field: &Field, neighbours: &Neighbours<'_>, generator: &mut SchemaGenerator) -> Value {
     let whole = field_schema(field, generator);
     let as_fields = as_fields(&whole, neighbours, generator.definitions());

@@ -1,6 +1,7 @@
 //! The catalog: the stored list of the durable fields that a node or a part has had.
 //!
-//! They tell an emptied map from a new one, which gets its first values, and from one whose data another version has moved away.
+//! The catalog distinguishes an emptied map from a new one, which gets its initial values, and from one whose
+//! data another version has moved away.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +38,7 @@ pub(crate) struct Catalog {
     pub(super) ownerless: Names,
     moved_values: Names,
     moved_maps: Names,
-    /// The fields that had data when it was read.
+    /// The fields that had data when the catalog was read.
     pub(super) found: Vec<(String, Shape)>,
     /// The [additions](crate::storage::Store::additions) until then.
     pub(super) additions: u64,
@@ -103,12 +104,13 @@ impl Catalog {
         self.found.iter().any(|(found, _)| found == name)
     }
 
-    /// Whether the last start has had all fields of this node.
+    /// Whether the previous start had all the fields that this node has.
     pub(crate) fn lists_all(&self, node: &Messages) -> bool {
         node.durable.iter().all(|listed| self.names.contains(listed.name))
     }
 
-    /// Not so if `#[init]` has removed the field's data, since it may have made the first values of it.
+    /// Whether a field is listed in the catalog, and had no data when that was read. A field whose data
+    /// `#[init]` has removed does not count, since `#[init]` may have made the initial values from that data.
     pub(super) fn is_stored_empty(&self, name: &str) -> bool {
         self.names.contains(name) && !self.has_found(name)
     }

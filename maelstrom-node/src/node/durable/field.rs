@@ -28,27 +28,29 @@ impl<T: Serialize + DeserializeOwned + PartialEq + Sync + 'static> Storable for 
 pub trait Field {
     fn tag(&mut self) -> &mut Tag;
 
-    /// Replaces its content by one stored value.
+    /// Replaces the field's content with one stored value.
     fn load(&mut self, value: &Json, records: &FieldRecords<'_>) -> Result<()>;
 
-    /// Whether it is empty or zero, and so holds no data of another field.
+    /// Whether the field is empty or zero, and so can't hold data taken from another field.
     fn is_blank(&self) -> bool;
 
-    /// Makes the next [`save`](Self::save) assume nothing about the storage.
+    /// Marks the whole field as changed, so that the next [`save`](Self::save) assumes nothing about the
+    /// storage.
     fn touch_all(&mut self);
 
-    /// Stores what was touched. What it fails to store stays touched.
+    /// Stores the entries that were touched. Those that it fails to store stay touched.
     fn save(&mut self, records: &FieldRecords<'_>) -> Result<()>;
 
-    /// Reads again what is touched, and what it had saved at these places before that was undone.
+    /// Rolls the field back: reloads the touched entries, and those that it had saved at these places before
+    /// the writes were undone.
     fn revert(&mut self, saved: &[&str], records: &FieldRecords<'_>) -> Result<()>;
 
-    /// Reads two of its records, and compares their values. Returns `None` if it can't.
+    /// Decodes two of the field's records, and compares their values. Returns `None` if one can't be decoded.
     fn are_equal(&self, _texts: [&str; 2]) -> Option<bool> {
         None
     }
 
-    /// Tells it the field that it has entered, for the failures of its indexes.
+    /// Tells the value the name of the field that now holds it, for the errors of its indexes.
     fn set_owner(&mut self, _field: &'static str, _is_under_test: bool) {}
 
     fn as_timers(&mut self) -> Option<&mut dyn TimerField> {
@@ -62,7 +64,7 @@ pub trait Field {
 
 /// A field with a record for each entry.
 pub trait MapField {
-    /// Removes its first values, since the storage has the map.
+    /// Removes the map's initial values, since the storage has its contents.
     fn begin_loading(&mut self);
 
     fn load_entry(&mut self, place: &Arc<str>, value: &Json, records: &FieldRecords<'_>) -> Result<()>;

@@ -1,8 +1,9 @@
 //! Prevents data loss when `#[init]` turns stored data into the initial value of a field that already has a
 //! stored value.
 //!
-//! An `#[init]` may remove the data of a field, and return it as the first value of another. That works only once: after a rollback
-//! and a second upgrade, the other field has a stored value, which replaces the first one.
+//! An `#[init]` may remove the data of a field, and return it as the initial value of another. That works
+//! only once: after a rollback and a second upgrade, the other field has a stored value, which replaces the
+//! initial one.
 
 use std::any::Any;
 

@@ -3,9 +3,11 @@
 //! If the start removes all data of such a field, the field is marked as *moved*. A version that has the field then refuses to start,
 //! because it would serve the field as empty. If the start leaves the data, it logs once that the data has no owner.
 //!
-//! A start *abandons* that data if it does not read it either. **It is refused if it also begins a field or a version,** because that is how
-//! a forgotten `rename` looks, or the program of another service. A rollback begins neither. Nor does it begin a part, which counts
-//! against the data of another part. The catalogs change only at the end of a start, so a field is still new after a refusal.
+//! A start *abandons* that data if it does not read it either. **Such a start is refused if it also adds a
+//! field or raises a version,** because that looks like a forgotten `rename`, or like the program of another
+//! service. A rollback does neither. Nor does a rollback add a part, which is checked in the same way against
+//! the abandoned data of another part. The catalogs change only at the end of a start, so a field still
+//! counts as new after a refusal.
 //!
 //! The fields of a `Merge` struct in a durable gossiped field count like durable fields.
 
@@ -35,7 +37,7 @@ pub(crate) struct FoundFields {
 }
 
 impl FoundFields {
-    /// From now on, the storage crosses off what is read.
+    /// Reads the catalogs, and begins to track which fields' data the start reads.
     pub(crate) fn read(runtime: &Runtime, node: &Messages) -> Result<Self> {
         let store = &runtime.store;
         let parts = Storage::new(store).part(CATALOGS).keys();
@@ -113,7 +115,7 @@ impl FoundFields {
         self.part_list.write(&runtime.store)
     }
 
-    /// `begun` names a new durable field or version.
+    /// Fails if the start has abandoned stored data. `begun` names a new durable field or version.
     fn refuse_abandoned(
         &self,
         begun: Option<&str>,
@@ -220,7 +222,8 @@ fn merge_field_name((part, field): (&str, &str)) -> String {
     format!("the field `{field}` of the gossiped field `{part}`")
 }
 
-/// Leaves out the data that had no owner before this start.
+/// Returns the stored data of a catalog's fields, except the data that already had no owner before this
+/// start.
 fn data_of_fields(catalog: &Catalog) -> impl Iterator<Item = FieldData> {
     let owned = catalog.found.iter().filter(|(name, _)| catalog.names.contains(name));
     owned.map(|(name, shape)| FieldData {
@@ -230,7 +233,7 @@ fn data_of_fields(catalog: &Catalog) -> impl Iterator<Item = FieldData> {
     })
 }
 
-/// A value always has data, unless it is moved.
+/// Returns the maps of a catalog that are empty. A single value always has data, unless it was moved.
 fn empty_maps(catalog: &Catalog) -> impl Iterator<Item = FieldData> {
     let names = catalog.names.iter().filter(|name| catalog.is_stored_empty(name) && !catalog.is_moved(name));
     names.map(|name| FieldData { part: catalog.part.clone(), name: name.clone(), is_map: true })
@@ -277,7 +280,7 @@ fn mark_ownerless(registry: &Registry, runtime: &Runtime, has_part: bool, catalo
             ));
         }
 
-        // Any other node may do so too, so this is said once.
+        // Any other node may use these names too, so this is logged only once.
         catalog.names.remove(&name);
         catalog.ownerless.insert(name);
     }

@@ -106,7 +106,8 @@ impl<K, V> IndexedField<K, V> for RefCell<DurableMap<K, V>> {
     }
 }
 
-/// Nothing implements it. It is the bound of an impl that only gives this advice.
+/// A trait that no type implements. It is the bound of an impl that exists only to produce this error
+/// message.
 #[diagnostic::on_unimplemented(
     message = "durable timers need an event",
     label = "write `field(on_due = method)`",

@@ -24,7 +24,7 @@ pub struct Address {
     key: String,
 }
 
-/// What was at some addresses before they were written.
+/// The values that some addresses had before they were written.
 pub(crate) type OldValues = BTreeMap<Address, Option<Json>>;
 
 impl Address {
@@ -76,7 +76,8 @@ impl Registry {
         Some(oldest_last.filter_map(|(record, old)| Some((self.address_of(record)?, old))).collect())
     }
 
-    /// Whether a field has changed from this record of the step on. Its first value is no change.
+    /// Whether a field has changed from this record of the step on. Storing its initial value does not count
+    /// as a change.
     pub(crate) fn has_written_since(&self, runtime: &Runtime, first_record: u64) -> bool {
         self.groups.borrow().iter().any(|group| {
             let records = runtime.store.records_from(first_record.max(group.first_record));

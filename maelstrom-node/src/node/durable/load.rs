@@ -20,13 +20,14 @@ use crate::{
     storage::{FieldHome, FieldRecords},
 };
 
-/// The entries that are taken from the storage at a time, unless the driver has chosen a number.
+/// The number of entries that are loaded from the storage at a time, unless the driver has chosen another
+/// number.
 const SLICE_ENTRIES: usize = 1024;
 
 /// The loaded fields of a node or a part, for the [`Registry`].
 pub(crate) struct Loaded(pub(super) Group);
 
-/// Loads the fields, and stores the first values of new ones.
+/// Loads the fields, and stores the initial values of new ones.
 pub(crate) async fn load(
     ctx: &AnyContext,
     node: &Messages,

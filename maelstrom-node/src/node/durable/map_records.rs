@@ -21,7 +21,7 @@ use crate::{
     storage::{FieldRecords, Json, Key},
 };
 
-/// How a map may differ from its records.
+/// The changes of a map that are not saved yet.
 pub(super) struct Changes<K> {
     pub(super) tag: Tag,
     /// Each key as the map had it at its first touch. An equal key that replaces it may be written differently.
@@ -29,7 +29,7 @@ pub(super) struct Changes<K> {
     is_all_touched: bool,
     /// The places of the keys that another version of their type has written differently.
     old_places: BTreeMap<K, Arc<str>>,
-    /// The box fits into the padding of the map.
+    /// The cache of the map's indexes. The box fits into the padding of the map.
     pub(super) indexes: Box<Cache<K>>,
 }
 
@@ -120,7 +120,8 @@ impl<K: Key, V: Storable> DurableMap<K, V> {
         self.entries.remove(key);
     }
 
-    /// If the type has lost a field, two keys may have become one. Neither entry may hide the other.
+    /// Inserts a loaded entry, and fails if its key is a duplicate. If the key type has lost a field, two
+    /// stored keys may have become equal, and neither entry may hide the other.
     fn add_loaded(&mut self, key: K, value: V) -> Result<()> {
         self.changes.indexes.touch(&key);
         if self.entries.insert(key, value).is_some() {

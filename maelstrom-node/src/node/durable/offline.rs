@@ -30,7 +30,8 @@ pub fn is_of_catalog(record: &Record) -> bool {
     matches!(record, Record::Part { name, .. } if [CATALOGS, OWNERLESS].contains(&&**name))
 }
 
-/// A catalog that can't be read is left out, since it fails the start anyway.
+/// Returns the fields that the catalogs list. A catalog that can't be read is left out, since it fails the
+/// start anyway.
 pub fn stored_fields(data: &Snapshot) -> Vec<StoredField> {
     let store = Store::new(data.clone(), None);
     let mut fields = Vec::new();

@@ -212,7 +212,8 @@ impl Group {
         Self { part: part.to_owned(), node, slots, state: None, first_record: store.next_record() }
     }
 
-    /// The field would not see such a write, so one of the two would be lost.
+    /// Fails if `ctx.storage()` has written to the records of a durable field. The field would not see such a
+    /// write, so one of the two writes would be lost.
     fn refuse_other_writers(&self, store: &Store, first_record: u64) -> Result<()> {
         let records = store.records_from(first_record.max(self.first_record));
         let mut written = records.iter().filter_map(part_and_key);

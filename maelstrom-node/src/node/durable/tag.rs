@@ -16,7 +16,7 @@ thread_local! {
     static NOTED: RefCell<Vec<Noted>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Lives within a durable value. A clone of the value gets a new one.
+/// The identity of a durable value, which is stored within the value. A clone of the value gets a new tag.
 #[derive(Debug)]
 pub struct Tag(Rc<Label>);
 
@@ -71,7 +71,8 @@ impl Tag {
         Self(Rc::new(Label { type_name, status: Cell::new(status) }))
     }
 
-    /// Notes a change. Returns whether it has to be remembered: a value that enters a field later is stored as a whole.
+    /// Records a change. Returns whether the change has to be tracked: a value that is moved into a field
+    /// later is stored as a whole.
     #[inline]
     pub(super) fn touch(&self) -> bool {
         let status = self.0.status.get();

@@ -40,7 +40,7 @@ struct Raised {
 }
 
 impl MigrationPlan {
-    /// Refuses the data of a later version.
+    /// Compares the stored versions with the program's. Fails if the data has a later version.
     pub(crate) fn plan(store: &Store, node: &'static Messages) -> Result<Self> {
         let mut conversion = Self { new: Versions::new(), raised: Vec::new() };
 
@@ -65,7 +65,7 @@ impl MigrationPlan {
         Ok(conversion)
     }
 
-    /// Returns the highest version that it gives to older data.
+    /// Returns the highest version to which this plan migrates older data.
     pub(crate) fn new_version(&self) -> Option<u32> {
         self.raised.iter().map(|raised| raised.node.version).max()
     }

@@ -47,7 +47,7 @@ impl Registry {
         Some(Box::new(Entry { watchers, key }))
     }
 
-    /// Has the waiters tested whose entries were written since the last call.
+    /// Marks the waiters for re-evaluation whose entries were written since the last call.
     #[inline]
     pub(crate) fn note_written_entries(&self, runtime: &Runtime) {
         let first = self.first_unwatched.replace(runtime.store.next_record());

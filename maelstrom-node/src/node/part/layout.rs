@@ -12,9 +12,9 @@ use super::{
 pub(crate) struct Location {
     /// The fields that lead to it.
     pub(crate) path: String,
-    /// Where its data would be if it extended nothing.
+    /// The storage name that the node or part would have if it extended nothing.
     pub(super) home: String,
-    /// Where its data is.
+    /// The storage name under which its data actually is.
     pub(crate) storage: String,
 }
 

@@ -16,7 +16,7 @@ use crate::{
 /// The part of the storage that has the list, under an empty key.
 const PARTS: &str = "$durable/parts";
 
-/// What the list says of a name.
+/// The status of a name that belongs to a current part.
 const PART: &str = "part";
 const GOSSIP: &str = "gossip";
 const MERGE_FIELD: &str = "field";

@@ -83,7 +83,7 @@ pub struct PartMessages {
     pub prefix: &'static str,
     /// The types without the prefix.
     pub messages: &'static Messages,
-    /// What it is to its owner.
+    /// The part's relation to its owner.
     pub kind: PartKind,
     /// Whether its owner lists it in `peers_only(…)`.
     pub is_peers_only: bool,
@@ -93,7 +93,7 @@ pub struct PartMessages {
     pub signature: fn(&str) -> Signature,
 }
 
-/// What handles some of a node's messages.
+/// The kinds of things that handle some of a node's messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartKind {
     /// Another node.

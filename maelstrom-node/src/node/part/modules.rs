@@ -15,7 +15,8 @@ pub trait HasHandle {
     fn handle(&self) -> &Self::Handle;
 }
 
-/// The handle within the clients of modules. Those clients dereference to it, so it must have no methods that could be taken for handlers.
+/// The handle within the clients of modules. Those clients dereference to it, so it must have no methods that
+/// could be mistaken for handlers.
 pub struct Innermost<'c, N, To>(PeerHandle<'c, N, To>);
 
 impl<'c, N, To: Recipients> HasHandle for Innermost<'c, N, To> {

@@ -19,7 +19,7 @@ struct Original {
     prefix_len: usize,
 }
 
-/// Fails unless each handler of `owner` that overrides one of `part` can stand in for it.
+/// Fails unless each handler of `owner` that overrides one of `part` is compatible with it.
 #[track_caller]
 pub(super) const fn check(owner: &Messages, part: &PartMessages) {
     let mut i = 0;
@@ -184,7 +184,7 @@ const fn find(part: &PartMessages, kind: &str) -> Option<Original> {
     None
 }
 
-/// Returns all that callers rely on, as the annotation that gives it.
+/// Returns the parts of a handler's declaration that callers rely on, formatted as an annotation.
 const fn annotation(handled: &Handled) -> Text {
     let Some(reply) = &handled.reply else {
         return Text::new(if handled.is_reliable { "`#[message(reliable)]`" } else { "`#[message]`" });

@@ -91,7 +91,7 @@ fn shut_down_all(
     })
 }
 
-/// The runtime must not keep a part alive.
+/// Returns the registry's weak reference to a part's state. The runtime must not keep a part alive.
 fn lent_state<P: Node>(part: &Running<P>) -> PartState {
     let cell = Rc::downgrade(&part.state);
 
@@ -148,7 +148,7 @@ pub(crate) trait Member: Any {
     }
 }
 
-/// Another block of handlers. Of what a part has, it has only timers.
+/// Another block of handlers, seen as a part. Of the things that a part can have, it has only timers.
 struct OtherBlock<N: Handlers<B>, B>(fn(<N as Handlers<B>>::Event) -> <N as Node>::Event);
 
 impl<N: Handlers<B>, B: 'static> Member for OtherBlock<N, B> {

@@ -16,7 +16,7 @@ use crate::{
 pub(crate) struct FoundData(BTreeSet<String>);
 
 impl FoundData {
-    /// From now on, the storage crosses off what is read.
+    /// Begins to track which parts' data the start reads.
     pub(crate) fn watch(store: &Store) -> Self {
         let names = stored_names(store);
 

@@ -3,7 +3,8 @@
 use super::{Messages, PartMessages};
 
 impl Messages {
-    /// Returns whether a type meets a mark on its way to its handler, or to a handler that this one overrides.
+    /// Returns whether a message type is marked `peers_only` anywhere on the route to its handler, or to a
+    /// handler that this one overrides.
     pub(crate) fn refuses_clients(&self, kind: &str) -> bool {
         if let Some(handled) = self.own(kind) {
             let mut overridden = self.parts.iter().filter(|part| part.is_overridden_by(handled));
@@ -18,7 +19,7 @@ impl Messages {
         }
     }
 
-    /// Returns whether anything in the node or its parts has the mark.
+    /// Returns whether anything in the node or its parts is marked `peers_only`.
     pub(crate) fn has_peers_only(&self) -> bool {
         self.is_peers_only
             || self.handled.iter().any(|handled| handled.is_peers_only)

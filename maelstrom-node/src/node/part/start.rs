@@ -21,7 +21,7 @@ pub(crate) struct Started {
     pub(crate) fields: Option<Loaded>,
 }
 
-/// What one `#[init]` has made, and the annotation has to list.
+/// The parts and durable values that one `#[init]` has created, and that the annotation has to list.
 #[derive(Default)]
 struct Made {
     parts: MadeParts,
@@ -79,7 +79,7 @@ pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<St
 }
 
 impl Made {
-    /// Adds what `work` makes.
+    /// Runs `work`, and collects the parts and durable values that it creates.
     fn collect<R>(&mut self, work: impl FnOnce() -> R) -> R {
         let watch = Watch::begin();
         let result = self.parts.collect(work);

@@ -1,6 +1,6 @@
 //! String building in `const` functions, for the error messages of compile-time checks.
 
-/// A longer one than its buffer is an error.
+/// A string in a fixed buffer, for use in `const` functions. Overflowing the buffer is an error.
 #[derive(Clone, Copy)]
 pub(crate) struct Text {
     bytes: [u8; 512],

@@ -18,7 +18,7 @@ use crate::{
 
 type Names = SmallVec<&'static str, 16>;
 
-/// What the handlers of one message type declare.
+/// The fields that the handlers of one message type declare.
 #[derive(Default)]
 struct Known {
     names: Names,
@@ -177,7 +177,8 @@ fn object_of<'f>(fields: impl Iterator<Item = (&'f str, &'f str)>) -> String {
     format!("{{{}}}", fields.join(","))
 }
 
-/// Begins like serde's error, which the test of an upgrade recognises.
+/// Returns the error for an unknown field. It begins like serde's error, which the test of an upgrade
+/// recognises.
 #[cold]
 fn unknown_field(kind: &str, name: &str, allowed: &[&str]) -> Error {
     let mut quoted: Vec<String> = allowed.iter().map(|name| format!("`{name}`")).collect();

@@ -55,7 +55,7 @@ impl MadeParts {
         work()
     }
 
-    /// Logs those that still exist, and have not started.
+    /// Logs a warning for each collected part that still exists, and has not started.
     pub(super) fn warn_of_unstarted(&self, owner: &'static str, runtime: &Runtime) {
         for part in self.0.iter().filter_map(Weak::upgrade) {
             part.warn_if_unstarted(owner, runtime);

@@ -84,7 +84,8 @@ pub fn refuse_flat<T>(payload: &RawPayload<'_>) -> Result<T> {
     Err(unreadable::<T>(payload, "the reply"))
 }
 
-/// Fields are read from their text, which a `Value` or a reader does not have.
+/// Returns the body as JSON text. Fields are decoded from their text, which a `Value` or a reader does not
+/// provide.
 pub(super) fn text_of_body<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
     let fields = BTreeMap::<String, FieldText>::deserialize(deserializer)?;
     serde_json::to_vec(&fields).map_err(de::Error::custom)

@@ -4,12 +4,12 @@ use std::{hash::Hasher, str::Chars};
 
 use super::stable_hasher::StableHasher;
 
-/// What `Debug` writes where it leaves something out.
+/// The markers that `Debug` writes where it omits something.
 const OMISSIONS: [&str; 6] = [".. }", "..)", "<locked>", "<borrowed>", "(Weak)", "Mutex { is_locked"];
 /// The end of a lock of `std`, which does show its data.
 const END_OF_STD_LOCK: &str = "poisoned: false, .. }";
 
-/// Whether the text says that it is not all.
+/// Whether a `Debug` text indicates that it omits something.
 pub(crate) fn has_omission(text: &str) -> bool {
     text.split(END_OF_STD_LOCK).any(|part| OMISSIONS.iter().any(|omission| part.contains(omission)))
 }

@@ -12,12 +12,13 @@ use crate::base::{
     wire::{RawJson, RawPayload},
 };
 
-/// What all engines of one run share with their test.
+/// The evidence that all engines of one run share with their test.
 #[derive(Debug, Default)]
 pub struct RunEvidence {
     /// The durable fields that a handler may change before a definite error.
     pub kept_on_error: BTreeSet<String>,
-    /// The driver sets it before it drops the engines, which then report the requests that still wait.
+    /// How the run has ended. The driver sets it before it drops the engines, which then report the requests
+    /// that still wait.
     pub ending: Cell<Option<Ending>>,
     /// What the engines have seen so far.
     pub evidence: RefCell<Evidence>,

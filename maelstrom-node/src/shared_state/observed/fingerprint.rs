@@ -19,16 +19,17 @@ use super::{
 };
 use crate::{base::wire::NodeId, shared_state::tasks::BoxFuture};
 
-/// What the future of a node depends on, besides its state, its storage and its timers.
+/// The hashes of everything that a node's future behaviour depends on, besides its state, its storage and its
+/// timers.
 #[derive(Default)]
 pub(crate) struct Fingerprints {
     /// The seed of the engine, so that no two nodes draw the same.
     seed: u64,
-    /// The name of the current step.
+    /// The *name* of the current step: a hash of everything that the step has read so far.
     pub(crate) step: Cell<u64>,
-    /// The name with which it began.
+    /// The name of the current step when it began.
     first_name: Cell<u64>,
-    /// The number of tasks that were created in it.
+    /// The number of tasks that were created in the current step.
     created: Cell<u64>,
     /// The number of deferred replies that were created in the current step.
     replies: Cell<u64>,
@@ -49,7 +50,7 @@ pub(crate) struct Fingerprints {
 pub(crate) struct KeptValue {
     fingerprints: Rc<Fingerprints>,
     id: u64,
-    /// Covers all that the value can depend on.
+    /// A hash of everything that the value can depend on.
     pub(crate) name: u64,
 }
 

@@ -35,7 +35,8 @@ use super::Runtime;
 
 #[derive(Default)]
 pub(crate) struct Observed {
-    /// What handlers have read, which decides whether the node can be a model.
+    /// The kind of nondeterministic input that handlers have read, which decides whether the node can serve
+    /// as a model.
     pub(crate) read_circumstance: Cell<Option<Circumstance>>,
     pub(crate) has_read_sender: Cell<bool>,
     /// Whether a handler may have seen the name of a client, or the id of its request.
@@ -47,19 +48,19 @@ pub(crate) struct Observed {
     pub(crate) is_state_shown: Cell<bool>,
     /// Whether the output has [notices](notice).
     pub(crate) has_notices: bool,
-    /// Only engines that look for equal states have them.
+    /// The fingerprints, in an engine that looks for equal states.
     pub(crate) fingerprints: Option<Rc<Fingerprints>>,
-    /// Only the engines of a randomized search have them.
+    /// The handlers that have not run yet, in an engine of a randomized search.
     pub(crate) unrun_handlers: Option<UnrunHandlers>,
-    /// Only the engines of a derived test have it.
+    /// The collector of evidence, in an engine of a derived test.
     pub(crate) collector: Option<Box<Collector>>,
-    /// Only the engines of tests have them.
+    /// The rules to check after each handler, in an engine of a test.
     pub(crate) rules: Option<CheckedRules>,
-    /// Only engines with a rule to check have it.
+    /// The function that checks the rules after each poll of a task, in an engine with a rule to check.
     pub(crate) after_poll: OnceCell<PollObserver>,
 }
 
-/// Something that a node can read through its context, and that no request determines.
+/// A nondeterministic input that a node can read through its context, and that no request determines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Circumstance {
     /// The node's monotonic clock or its wall clock.
@@ -85,7 +86,8 @@ pub struct DeclaredHandler {
 pub struct UnrunHandlers(pub(crate) Rc<RefCell<Vec<DeclaredHandler>>>);
 
 impl UnrunHandlers {
-    /// The list soon has only the few that are rare, so this search is short.
+    /// Removes a handler from the list. The list soon holds only the few rare handlers, so the linear search
+    /// is short.
     #[inline(never)]
     pub(crate) fn cross_off(&self, part: &str, method: &str) {
         let mut handlers = self.0.borrow_mut();

@@ -30,9 +30,9 @@ pub enum Notice {
 /// What has happened to the durable timers of one event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TimerChange {
-    /// One is pending, where none was.
+    /// A timer is pending, where none was before.
     SomePending,
-    /// The last one has fired or was cancelled.
+    /// The last pending timer has fired or was cancelled.
     NonePending,
     /// The event has succeeded for the first time since the node's start.
     Succeeded,

@@ -6,8 +6,8 @@
 //!
 //! [`Fingerprints::mix`]: super::fingerprint::Fingerprints::mix
 //!
-//! Whatever a handler can learn besides its input, its state and its storage must be reported to this module. Otherwise the
-//! model checker would take two tasks that differ for the same task.
+//! Whatever a handler can learn besides its input, its state and its storage must be reported to this module.
+//! Otherwise the model checker would treat two different tasks as the same.
 
 use std::{
     cell::{Cell, RefCell},

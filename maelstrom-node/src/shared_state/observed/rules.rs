@@ -18,20 +18,21 @@ pub(crate) struct Handling {
 /// What the engine of a test checks besides invariants.
 #[derive(Clone, Debug, Default)]
 pub struct CheckedRules {
-    /// That a handler which gives a client a definite error has changed no durable field.
+    /// Whether to check that a handler which gives a client a definite error has changed no durable field.
     pub refusals: bool,
-    /// That `#[loaded]` keeps the invariants with `before`. Otherwise it only gets a warning, since a start may do what no handler may.
+    /// Whether to check that `#[loaded]` keeps the invariants with `before`. Otherwise a violation is only a
+    /// warning, since a start may do what no handler may.
     pub restarts: bool,
-    /// The invariants that get no such warning.
+    /// The invariants for which `#[loaded]` gets no warning.
     pub waived_for_loaded: Arc<BTreeSet<String>>,
 }
 
-/// What a node has broken. Failures with an equal rule show the same bug, whatever their values.
+/// A rule that a node has broken. Failures with an equal rule show the same bug, whatever their values.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rule {
-    /// The method with this name, after the fields of its parts: `ledger.is_balanced`.
+    /// The invariant with this method name, prefixed with the fields of its parts: `ledger.is_balanced`.
     Invariant(String),
-    /// That the definite errors of this handler change nothing.
+    /// The rule that the definite errors of this handler change nothing.
     Refusal(String),
 }
 

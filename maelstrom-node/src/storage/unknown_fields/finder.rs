@@ -43,7 +43,8 @@ struct Finder<'s, 't> {
     keys: CountDifferences<'t>,
 }
 
-/// How much more often the type's own text has each string or key than the given text. The first use counts them.
+/// For each string or key, how much more often it occurs in the type's own text than in the given text. The
+/// counts are computed on first use.
 #[derive(Default)]
 struct CountDifferences<'t>(Option<BTreeMap<(&'t str, &'t str), isize>>);
 

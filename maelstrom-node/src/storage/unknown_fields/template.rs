@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use super::tree::{Kind, Node, Tree, end_of_scalar};
 
-/// Longer texts rarely have the same structure twice.
+/// The maximum length of a text that gets a template. Longer texts rarely have the same structure twice.
 const MAX_BYTES: usize = 1024;
-/// Each template that does not match costs time, so only the first few are kept.
+/// The maximum number of templates. Each template that does not match costs time, so only the first few are
+/// kept.
 const MAX_TEMPLATES: usize = 4;
 
 /// A text in which each scalar, except for tags, may be replaced by another.

@@ -6,7 +6,8 @@ use crate::storage::members::unquoted;
 
 /// Recursion stops at this depth. `serde_json` deserializes nothing deeper, and can only skip or copy it.
 pub(super) const MAX_DEPTH: usize = 128;
-/// Larger objects get an index of their keys.
+/// The number of fields up to which an object is searched linearly. Larger objects get an index of their
+/// keys.
 const MAX_SEARCHED_FIELDS: usize = 16;
 
 pub(super) struct Tree<'t> {
@@ -50,7 +51,7 @@ pub(super) struct Fields<'t> {
 }
 
 impl<'t> Tree<'t> {
-    /// The text has to be valid JSON.
+    /// Builds the tree of a text, which must be valid JSON.
     pub(super) fn parse(text: &'t str) -> Self {
         let bytes = text.as_bytes();
         let mut slots: Vec<Slot> = Vec::with_capacity(16);

@@ -112,7 +112,7 @@ impl<D: Directory> WriteAheadLog<D> {
         was_compacting || freeing.is_some()
     }
 
-    /// Judges the file by its length before the last batch.
+    /// Begins a compaction if the file needs one, judged by its length before the last batch.
     fn begin_if_due(&mut self, node: &str, file: &LogFile<D::File>, length: u64, snapshot: &Snapshot) {
         if length <= longest_file(snapshot.size() as u64, self.limits) {
             self.failures = None;

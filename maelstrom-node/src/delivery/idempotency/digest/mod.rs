@@ -1,6 +1,7 @@
 //! A hash of a request that ignores white space, escapes and the order of fields.
 //!
-//! It is stored, so it must never change. It finds mistakes, and is no defence against a caller who looks for a collision.
+//! The digest is stored, so its definition must never change. It detects the accidental reuse of a key, but
+//! is not collision-resistant against a malicious caller.
 
 #[cfg(test)]
 mod tests;
@@ -11,7 +12,7 @@ use siphasher::sip::SipHasher13;
 
 use crate::base::wire::{RawPayload, plain_len};
 
-/// Deeper values count as they are written, which bounds the recursion.
+/// Values nested deeper than this are hashed as raw text, which bounds the recursion.
 const MAX_DEPTH: usize = 32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +77,7 @@ impl<'j> Reader<'j> {
 
     /// Returns `None` if a name can't be decoded.
     fn object(&mut self, depth: usize) -> Option<u64> {
-        // A sum has no order.
+        // The fields' hashes are added up, so that their order does not matter.
         let mut sum = Some(0_u64);
 
         self.at += 1;

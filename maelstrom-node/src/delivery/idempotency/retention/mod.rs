@@ -1,6 +1,7 @@
 //! Computes the expiry times of the keys that a node with an `idempotency_ttl` retains.
 //!
-//! Each key is stored behind its *expiry*, the last second in which it counts. So a program with a shorter `idempotency_ttl` forgets none early.
+//! Each key is stored with its *expiry* as a prefix: the last second in which it is valid. So a program with
+//! a shorter `idempotency_ttl` forgets none early.
 //!
 //! These are seconds of running time. Time that was not stored is lost at a restart, which only keeps keys longer. Periods would not do,
 //! since they hardly count quiet time: the keys of an hourly batch would stay for weeks, and fill the table.
@@ -21,11 +22,12 @@ const MILLIS: &str = "millis";
 
 #[derive(Default)]
 pub(super) struct Retention {
-    /// Whether this life has found or stored a retained key. Until then it stores no time.
+    /// Whether the node has found or stored a retained key since its start. Until then it does not store the
+    /// running time.
     pub(super) is_in_use: bool,
     live_expiries: BTreeSet<u64>,
     earlier_lives: Duration,
-    /// The engine's time, and the part of it that the next life would find.
+    /// The engine's current time. `saved` is the part of it that would survive a restart.
     now: Duration,
     saved: Duration,
 }
@@ -54,7 +56,7 @@ impl Retention {
         self.running_time().as_secs()
     }
 
-    /// Returns the expiries of the keys that count, the latest first.
+    /// Returns the expiries of the keys that are still valid, the latest first.
     pub(super) fn live_expiries(&self) -> impl Iterator<Item = u64> {
         self.live_expiries.iter().rev().copied()
     }

@@ -27,12 +27,14 @@ const PLAIN_TIME: Duration = Duration::from_secs(10);
 /// The sessions of one caller.
 #[derive(Debug, Default)]
 pub struct Sessions {
-    /// The most recent is last, so that those of a past burst can expire at the node.
+    /// The idle sessions, with the most recently used last. That one is reused first, so the sessions of a
+    /// past burst can expire at the node.
     idle: RefCell<Vec<Session>>,
     plain_until: Cell<Duration>,
 }
 
-/// A session that is dropped ends, and its last entry expires like any key.
+/// A client session, which makes one numbered call at a time. Dropping it ends the session, and its last
+/// entry expires like any key.
 #[derive(Debug)]
 pub struct Session {
     name: Rc<str>,
@@ -40,7 +42,7 @@ pub struct Session {
 }
 
 impl Sessions {
-    /// Returns a session for one call, unless the service knows none.
+    /// Returns a session for one call, or `None` if the service does not support sessions.
     pub fn take(&self, now: Duration, new_name: impl FnOnce() -> Rc<str>) -> Option<Session> {
         if now < self.plain_until.get() {
             return None;

@@ -9,7 +9,7 @@ use crate::{
     shared_state::supervision::{Supervisor, Work},
 };
 
-/// Errors are ignored, since the node works without it.
+/// A program's handle to its activity file. Write errors are ignored, since the node works without the file.
 struct ActivityFile {
     file: File,
     has_activity: Cell<bool>,

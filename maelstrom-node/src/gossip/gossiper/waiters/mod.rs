@@ -17,7 +17,7 @@ use crate::gossip::{link::Link, state::log::Position};
 pub(crate) struct Waiters {
     /// By the number of peers that they wait for, if any. Positions only grow, so a queue reaches its goals in order.
     waiting: Queues<Option<usize>, Waiter>,
-    /// The most peers that any handler has waited for.
+    /// The largest number of peers that any handler has waited for.
     max_peers: usize,
     /// The number of members, this node included.
     pub(crate) members: usize,
@@ -70,7 +70,7 @@ impl Waiters {
         positions.max()
     }
 
-    /// Wakes those whose goal is reached.
+    /// Wakes the waiters whose goal is reached.
     pub(crate) fn wake(&mut self, links: &BTreeMap<NodeId, Link>, is_caught_up: bool) {
         if self.waiting.is_empty() {
             return;

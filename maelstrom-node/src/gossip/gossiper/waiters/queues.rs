@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-/// What can stop waiting unnoticed.
+/// A waiter that can be cancelled without notifying its queue.
 pub(crate) trait Cancellable {
     fn is_cancelled(&self) -> bool;
 }
 
 /// Waiters by their kind `K`. None is ready before an earlier one of its kind.
 pub(crate) struct Queues<K, W> {
-    /// None is empty. Each waiter has the number of its arrival.
+    /// The queue of each kind. No queue is empty. Each waiter is paired with its arrival number.
     by_kind: BTreeMap<K, VecDeque<(u64, W)>>,
     arrivals: u64,
     /// The number of arrivals at which all cancelled waiters are dropped. The queues at most double until then.

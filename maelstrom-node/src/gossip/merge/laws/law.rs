@@ -23,11 +23,11 @@ pub enum Law {
     Rebuilding,
 }
 
-/// The error tells what has happened instead.
+/// The result of checking one law. The error describes what happened instead.
 type Verdict = Result<(), String>;
 
 impl Law {
-    /// The check of each law assumes those before it.
+    /// All laws, in the order in which they are checked. The check of each law assumes those before it.
     pub(super) const ALL: [Self; 6] = [
         Self::Determinism,
         Self::Json,

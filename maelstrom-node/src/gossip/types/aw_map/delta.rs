@@ -49,7 +49,8 @@ pub(super) struct Outline<'j> {
     pub(super) tally: Option<Tally>,
 }
 
-/// A replica's additions to a counter share a dot, so a removal has to say how many of them it has seen.
+/// The additions to a counter under one dot. A replica's additions share a dot, so a removal has to say how
+/// many of them it has seen.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(super) struct Tally {
     pub(super) added: Additions,
@@ -124,12 +125,13 @@ impl<K, D> Update<K, D> {
         Self { key, dot, delta, tally, original: None }
     }
 
-    /// Returns whether all of its additions are removed. Only its author knows that no more will follow.
+    /// Returns whether all additions of this update are removed. Only its author knows that no more will
+    /// follow.
     pub(super) fn is_spent(&self) -> bool {
         self.tally.is_some_and(|tally| tally.added.count <= tally.removed.count)
     }
 
-    /// Deltas need not be `Eq` or `Ord`, so they are compared by this.
+    /// Returns the update's JSON, by which updates are compared, since deltas need not be `Eq` or `Ord`.
     pub(super) fn text(&self) -> String
     where
         D: Serialize,

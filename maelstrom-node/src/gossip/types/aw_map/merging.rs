@@ -287,7 +287,8 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
         Some(update)
     }
 
-    /// A merge can't be undone, so a leaf that has lost an update is made anew of those that remain.
+    /// Rebuilds the view of a leaf that has lost an update from the updates that remain, since a merge can't
+    /// be undone.
     fn show_anew(&mut self, path: &Path, lost: &Update<K, V::Delta>) {
         let kept =
             (1..path.len()).take_while(|&length| self.updates_at(&path[..length]).next().is_some()).count();

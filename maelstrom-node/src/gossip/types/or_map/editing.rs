@@ -199,8 +199,8 @@ impl<V: Merge> Entries<V> {
 
 /// Returns the name under which a replica changes an entry.
 ///
-/// A replica forgets a removed entry as it does in a restart, while others may still have it. So it is a new replica in each entry, or
-/// its shares of counters and its dots there would be taken for each other.
+/// A replica forgets a removed entry as it does in a restart, while others may still have it. So it is a new
+/// replica in each entry, or its shares of counters and its dots there would be mistaken for each other.
 fn author_within(entry: &Dot, replica: &Replica) -> Replica {
     let creator = entry.replica.node().bytes().map(u64::from);
     let words = [replica.incarnation(), entry.replica.incarnation(), entry.number].into_iter().chain(creator);

@@ -61,11 +61,11 @@ pub struct OrMap<K, V> {
 pub struct OrMapDelta<K, D> {
     updated: Option<(K, Dot, D)>,
     removed: Vec<DotRange>,
-    /// Not serialized.
+    /// The keys that the delta has removed, for `on_change`. Not serialized.
     removed_keys: Vec<K>,
     /// Whether it removes all keys, for an `AwMap` around this map. Not serialized.
     is_clearing: bool,
-    /// If there is one, the other fields are empty.
+    /// An update that this version can't read. If there is one, the other fields are empty.
     sealed: Option<Box<Sealed<K>>>,
 }
 

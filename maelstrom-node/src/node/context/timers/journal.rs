@@ -28,7 +28,7 @@ impl Journal {
         }
     }
 
-    /// Whether a transaction is open, and this key is older.
+    /// Whether a transaction is open, and the timer with this key was set before it began.
     pub(super) fn began_after(&self, (_, id): Key) -> bool {
         self.first_id.get().is_some_and(|first_id| id < first_id)
     }

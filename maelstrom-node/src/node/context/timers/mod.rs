@@ -101,7 +101,7 @@ impl<E> fmt::Debug for Every<E> {
 pub struct Timer {
     /// The timer's current key in the queue.
     key: Cell<Key>,
-    /// The key that it has again if the transaction that has last reset it was undone.
+    /// The key that the timer gets back if the transaction that last reset it is rolled back.
     key_before_reset: Cell<Option<Key>>,
     queue: Weak<Timers>,
 }
@@ -142,7 +142,7 @@ impl fmt::Debug for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let position = self.queue.upgrade().and_then(|queue| queue.position(self.key_in(&queue)));
 
-        // For fingerprints, which have to tell the handles of two timers apart.
+        // For fingerprints, which have to distinguish the handles of two timers.
         if f.sign_minus() {
             return f.debug_tuple("Timer").field(&position).finish();
         }
@@ -155,7 +155,7 @@ type Key = (Duration, u64);
 
 pub(crate) struct Timers {
     pending: RefCell<BTreeMap<Key, Pending>>,
-    /// In the order in which they were set. Some may no longer be pending.
+    /// The zero-delay timers, in the order in which they were set. Some may no longer be pending.
     immediate: RefCell<Vec<Immediate>>,
     next_id: Cell<u64>,
     journal: Journal,
@@ -290,7 +290,7 @@ impl Timers {
         Ok(())
     }
 
-    /// Returns the deadline and the id of each.
+    /// Returns the deadline and the id of each pending timer.
     pub(crate) fn keys(&self) -> Vec<Key> {
         self.pending.borrow().keys().copied().collect()
     }

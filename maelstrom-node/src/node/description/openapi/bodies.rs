@@ -125,7 +125,8 @@ impl Flattened<'_> {
         schema.into()
     }
 
-    /// Without a schema, serde may still tell the names of the fields.
+    /// Returns the schema of a flattened type that has no `JsonSchema`. Serde may still know the names of its
+    /// fields.
     fn of_unknown(&self, mut schema: Map<String, Value>) -> Value {
         schema.retain(|keyword, _| keyword == "$comment");
 

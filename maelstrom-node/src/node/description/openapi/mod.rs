@@ -157,7 +157,8 @@ impl Bodies {
     }
 }
 
-/// Only the handler's own errors have the detail, so it is optional.
+/// Returns the schema of a handler's error replies. Only the handler's own errors have the detail, so it is
+/// optional.
 fn error(handler: &Name, detail: Option<Value>, components: &mut Components) -> Value {
     let properties =
         json!({"type": bodies::constant("error"), "code": {"type": "integer"}, "text": {"type": "string"}});

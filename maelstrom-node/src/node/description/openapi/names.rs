@@ -135,7 +135,8 @@ fn counts<'n>(names: impl Iterator<Item = &'n String>) -> BTreeMap<String, usize
     counts
 }
 
-/// Generators name files after types, so names have to differ in more than their case.
+/// Returns a name with its case folded. Generators name files after types, so names must differ in more than
+/// their case.
 fn folded(name: &str) -> String {
     name.to_ascii_lowercase()
 }

@@ -33,7 +33,7 @@ pub(super) fn simplify(schema: &mut Value, definitions: &Map<String, Value>) {
             type_map_values(inner);
         }
 
-        // In a choice, generators take the type `null` for the mark of an `Option`.
+        // In a choice, generators treat the type `null` as the mark of an `Option`.
         if !is_choice(inner) {
             for_subschemas(inner, &mut untype_null);
         }
@@ -48,7 +48,7 @@ pub(super) fn allow_new_fields(schema: &mut Value) {
     let is_externally_tagged = !has_tag && schema.get("oneOf").is_some();
 
     for_subschemas(schema, &mut |inner| {
-        // Without a discriminator, a client tells variants apart by the fields that they lack.
+        // Without a discriminator, a client distinguishes variants by the fields that they lack.
         if is_externally_tagged || (is_untagged && inner[OTHERS] == false) {
             for_subschemas(inner, &mut allow_new_fields);
         } else {

@@ -23,7 +23,7 @@ pub(super) struct Types {
     pub(super) positions: Positions,
 }
 
-/// Tells to which of the types a schema of the generators refers.
+/// Maps the references in the generators' schemas to positions in the list of types.
 #[derive(Default)]
 pub(super) struct Positions {
     in_requests: BTreeMap<String, usize>,

@@ -49,7 +49,8 @@ pub(super) fn tag_field(schema: &Value) -> Option<String> {
     forms.first()?["properties"].as_object()?.keys().filter(is_tag).min().cloned()
 }
 
-/// Returns what tells a variant from the others: a constant, or else the one field that they don't all have.
+/// Returns the name that distinguishes a variant from the others: a constant, or else the one field that they
+/// don't all have.
 pub(super) fn name_of_variant<'v>(variant: &'v Value, variants: &[Value]) -> Option<&'v str> {
     let is_own = |(name, schema): &(&String, &Value)| {
         variants.len() == 1 || variants.iter().any(|other| other["properties"][name] != **schema)

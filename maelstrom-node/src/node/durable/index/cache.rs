@@ -11,10 +11,11 @@ use crate::base::error::Result;
 
 /// An index without its types. If a cell named `K` or `V`, the map would no longer be covariant.
 pub(super) trait AnyIndex: Any {
-    /// Takes up the touched entries, and goes on with its build. After a panic, it can be called again.
+    /// Re-indexes the touched entries, and continues the initial build. After a panic, it can be called
+    /// again.
     fn update(&mut self, map: &dyn Any);
 
-    /// Whether it has all entries.
+    /// Whether the index has all entries of the map.
     fn is_built(&self) -> bool;
 
     /// Fails if its function now returns other terms for the next few entries.
@@ -22,10 +23,11 @@ pub(super) trait AnyIndex: Any {
 }
 
 pub(in crate::node::durable) struct Cache<K> {
-    /// Each change of the map empties it. So a look-up can return a plain reference, without a guard.
+    /// The indexes that are up to date. Each change of the map empties this cell, so a look-up can return a
+    /// plain reference, without a guard.
     current: OnceCell<Box<Link>>,
     outdated: RefCell<Option<Box<Link>>>,
-    /// What `outdated` has missed.
+    /// The keys that have changed since the `outdated` indexes were last updated.
     pub(super) touched: BTreeSet<K>,
     /// How many further entries a look-up adds to an index that is being built. There is a limit only within a slice of a start.
     pub(super) slice_entries: usize,
@@ -36,7 +38,7 @@ pub(in crate::node::durable) struct Cache<K> {
     pub(in crate::node::durable) is_under_test: bool,
 }
 
-/// A list that can grow while it is borrowed.
+/// A node of a linked list of indexes, which can grow while it is borrowed.
 struct Link {
     index: Box<dyn AnyIndex>,
     next: OnceCell<Box<Link>>,
@@ -130,7 +132,8 @@ impl<K> Cache<K> {
         }
     }
 
-    /// After a panic the indexes stay outdated. Dropping them would let one bad request rebuild them all.
+    /// Brings the indexes up to date. After a panic they stay outdated, since dropping them would let one bad
+    /// request force a rebuild of them all.
     fn update(&self, map: &dyn Any) {
         let mut outdated = self.outdated.borrow_mut();
 

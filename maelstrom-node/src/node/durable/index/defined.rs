@@ -19,7 +19,7 @@ use crate::{
     storage::Key,
 };
 
-/// The entries that one check for purity takes. Checking all would make a test's time quadratic.
+/// The number of entries that one purity check examines. Checking all would make a test's time quadratic.
 const CHECKED_ENTRIES: usize = 4;
 
 pub(super) struct Defined<F, T, K, V> {
@@ -64,7 +64,7 @@ where
         self.unbuilt = entries.next().map(|(key, _)| Bound::Included(key.clone()));
     }
 
-    /// Returns them sorted, since they may come from a `HashSet`.
+    /// Returns the terms of an entry, sorted, since the function may return a `HashSet`.
     fn terms(&self, map: &DurableMap<K, V>, key: &K, value: &V) -> Box<[T]> {
         let outcome = catch_unwind(AssertUnwindSafe(|| Box::from_iter((self.function)(key, value))));
 

@@ -9,9 +9,10 @@ use std::{
 /// An index, which finds the keys `K` of a map's entries by their terms `T`. [`by`](super::Indexed::by) returns it.
 #[derive(Debug)]
 pub struct SecondaryIndex<T, K> {
-    /// Equal terms can differ, like 1.0 and 1.00. Each is spelt as in the entry with the least key, so that the order of writes does not show.
+    /// The keys of the entries with each term. Equal terms can differ in form, like 1.0 and 1.00. Each is
+    /// kept as in the entry with the least key, so that the order of writes has no visible effect.
     keys: BTreeMap<T, BTreeSet<K>>,
-    /// By the time of an update, the entry's old value is gone.
+    /// The terms of each entry. They are kept because the entry's old value is gone by the time of an update.
     terms: BTreeMap<K, Box<[T]>>,
 }
 
@@ -67,7 +68,7 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
         self.terms.get(key).map_or(&[], |terms| terms)
     }
 
-    /// `terms` are sorted.
+    /// Adds an entry to the index. `terms` must be sorted.
     pub(super) fn add(&mut self, key: &K, terms: Box<[T]>) {
         for term in &terms {
             let keys = self.keys.entry(term.clone()).or_default();

@@ -16,7 +16,8 @@ pub enum Clock {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deadline {
     pub(super) clock: Clock,
-    /// A coarser unit would need rounding, by which the time left would depend on a clock that the model checker leaves out.
+    /// The deadline in nanoseconds. A coarser unit would need rounding, which would make the remaining time
+    /// depend on a clock that the model checker leaves out.
     pub(super) nanos: u64,
 }
 

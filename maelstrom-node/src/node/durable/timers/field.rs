@@ -66,7 +66,8 @@ pub struct Retry {
 pub(super) struct Queues<K> {
     by_clock: [BTreeSet<(u64, K)>; 2],
     retries: BTreeMap<K, Retry>,
-    /// A change of a timer ends its retry. In an atomic node that waits until the change is saved, since its handler may be undone.
+    /// Whether the node is atomic. A change of a timer ends its retries, but in an atomic node only once the
+    /// change is saved, since its handler may be undone.
     is_atomic: bool,
 }
 

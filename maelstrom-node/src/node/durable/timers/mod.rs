@@ -107,7 +107,8 @@ impl<K> DurableTimers<K> {
         self.deadlines.is_empty()
     }
 
-    /// The running time is left out, or the model checker would never see the same state twice.
+    /// Returns the timers as `Debug` shows them. The running time is left out, or the model checker would
+    /// never see the same state twice.
     fn shown(&self) -> impl Iterator<Item = (&K, Shown)> {
         self.deadlines.iter().map(|(key, deadline)| match deadline.clock {
             Clock::Running => (key, Shown::After),

@@ -1,7 +1,8 @@
 //! A persistent monotonic clock: the total time for which a node has run, across restarts. No wall clock
 //! affects it.
 //!
-//! A life goes on from the time that the last one has stored. Time that was not stored is lost, so this clock is never fast.
+//! Each incarnation continues from the time that the previous one stored. Time that was not stored is lost,
+//! so this clock never runs ahead.
 
 use std::{
     cell::{Cell, OnceCell},
@@ -18,7 +19,8 @@ use crate::{
 pub(in crate::node::durable) const CLOCK: &str = "$clock";
 const NANOS: &str = "nanos";
 
-/// The time is stored at intervals that double from the first of these to the second. A shorter life could hardly sync a write.
+/// The first interval at which the running time is stored. The intervals then double up to `MAX_INTERVAL`. A
+/// node that runs for less than this could hardly sync a write.
 const MIN_INTERVAL: Duration = Duration::from_millis(1);
 const MAX_INTERVAL: Duration = UPKEEP_INTERVAL;
 /// A change of the timers stores the time too, but not more often than this.
@@ -32,7 +34,7 @@ pub(super) struct RunningTime {
     stored_age: Cell<Duration>,
 }
 
-/// One moment, by both clocks.
+/// One moment, as read from both the engine's clock and the running time.
 #[derive(Clone, Copy)]
 struct Origin {
     running: Duration,
@@ -40,7 +42,7 @@ struct Origin {
 }
 
 impl RunningTime {
-    /// Begins to count, unless it has.
+    /// Starts the clock, unless it is already running.
     pub(super) fn start(&self, runtime: &Runtime) {
         self.origin(runtime);
     }
@@ -51,7 +53,7 @@ impl RunningTime {
         origin.running.saturating_add(engine_time.saturating_sub(origin.engine))
     }
 
-    /// Returns the running time from which the next life would go on.
+    /// Returns the stored running time, from which the node would continue after a restart.
     pub(super) fn stored(&self, runtime: &Runtime) -> Duration {
         self.origin(runtime).running + self.stored_age.get()
     }

@@ -28,10 +28,11 @@ use crate::{
 
 /// How often a waiting node stores its running time, and looks at the wall clock. No driver says when that is set.
 pub(crate) const UPKEEP_INTERVAL: Duration = Duration::from_secs(10);
-/// The pause after a failed event begins at a second, and doubles this often.
+/// The number of times that the retry pause of a failed event doubles, beginning at one second.
 const MAX_DOUBLINGS: u32 = 6;
 
-/// What the engine knows of the timers between two steps, when it can't borrow their fields.
+/// The engine's cached view of the durable timers, for use between two steps, when it can't borrow their
+/// fields.
 #[derive(Default)]
 pub(crate) struct Schedule {
     /// The indices of the group and the slot of each field with timers.
@@ -293,7 +294,8 @@ impl Registry {
         records.iter().filter_map(part_and_key).filter_map(slot_of).any(|slot| slot.listed.on_due.is_some())
     }
 
-    /// Returns `None` if the field is borrowed, which saving it reports.
+    /// Passes the timers of a field to `work`. Returns `None` if the field is borrowed, which is reported
+    /// when the field is saved.
     fn with_timers<R>(
         &self,
         (group, slot): FieldId,
@@ -310,7 +312,7 @@ impl DueTimer {
         self.key.json().map_or_default(|json| json.as_str().to_owned())
     }
 
-    /// Whether it has failed, and was neither cancelled nor replaced since.
+    /// Whether the timer's event has failed, and the timer was neither cancelled nor replaced since.
     pub(crate) fn is_retried(&self, registry: &Registry, node: &mut dyn Any) -> bool {
         let attempt = registry.with_timers(self.field, node, |timers| timers.next_attempt(&*self.key));
         attempt.flatten().is_some_and(|attempt| attempt.failures > 0)
@@ -320,7 +322,7 @@ impl DueTimer {
         registry.with_timers(self.field, node, |timers| timers.remove(&*self.key));
     }
 
-    /// Takes back its removal, unless its event has set it again. Returns whether it has done so.
+    /// Undoes the removal of the timer, unless its event has set it again. Returns whether it has done so.
     pub(crate) fn put_back(&self, registry: &Registry, node: &mut dyn Any) -> bool {
         registry.with_timers(self.field, node, |timers| timers.put_back(&*self.key, self.stored))
             == Some(true)

@@ -17,7 +17,7 @@ use super::{
     tree::Node,
 };
 
-/// The cache is cleared if it has more classes.
+/// The maximum number of classes, beyond which the cache is cleared.
 const MAX_CLASSES: usize = 1 << 14;
 /// An object with more distinct keys is treated as a map, even if it refuses duplicate keys.
 const MAX_FIELDS: usize = 512;
@@ -96,7 +96,7 @@ pub(super) enum Rewritten {
     Unknown,
 }
 
-/// A [`Schema`] during the check of one text.
+/// A [`Schema`] while it is checking one text, and learning from its probes.
 pub(super) struct Learner<'s> {
     pub(super) classes: &'s mut Vec<Class>,
     tag_keys: &'s mut BTreeSet<Box<str>>,
@@ -120,7 +120,7 @@ impl Schema {
         (self.round_trip)(text).ok()
     }
 
-    /// The class of the text's root is 0.
+    /// Begins the check of a text. The class of the text's root is 0.
     pub(super) fn learner(&mut self, text: &str) -> Learner<'_> {
         if self.classes.is_empty() || self.classes.len() > MAX_CLASSES {
             self.classes = vec![Class::default()];

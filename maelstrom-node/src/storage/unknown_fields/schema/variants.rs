@@ -7,7 +7,7 @@ use crate::storage::unknown_fields::{
     tree::{Kind, Node},
 };
 
-/// Further variants of an enum share one class.
+/// The maximum number of variants of an enum that get a class of their own. Further variants share one class.
 const MAX_VARIANTS: usize = 128;
 /// Serde's errors for a misspelt tag. A validated string has its own error, unless an untagged enum around it hides that.
 const VARIANT_ERRORS: [&str; 2] = ["unknown variant", "did not match any variant"];
@@ -127,7 +127,8 @@ fn may_be_variant(string: &str) -> bool {
         && string.bytes().filter(u8::is_ascii_digit).count() < 4
 }
 
-/// Replaces the first letter. The result is still a valid name or address, but no variant.
+/// Returns the string with its first letter replaced. The result is still a valid name or address, but not a
+/// variant.
 fn misspelt(string: &str) -> String {
     let position = string.find(|letter: char| letter.is_ascii_alphabetic()).unwrap_or(1);
     let letter = match string.as_bytes()[position] {

@@ -42,7 +42,7 @@ struct Raised {
 impl MigrationPlan {
     /// Compares the stored versions with the program's. Fails if the data has a later version.
     pub(crate) fn plan(store: &Store, node: &'static Messages) -> Result<Self> {
-        let mut conversion = Self { new: Versions::new(), raised: Vec::new() };
+        let mut plan = Self { new: Versions::new(), raised: Vec::new() };
 
         for (part, node) in storages(node, &Location::of_node(node)) {
             let (stored_version, version) =
@@ -57,12 +57,12 @@ impl MigrationPlan {
             }
 
             if stored_version < version && has_data(store, &part) {
-                conversion.raised.push(Raised { part, stored_version, node });
+                plan.raised.push(Raised { part, stored_version, node });
             } else if stored_version < version {
-                conversion.new.insert(part, version);
+                plan.new.insert(part, version);
             }
         }
-        Ok(conversion)
+        Ok(plan)
     }
 
     /// Returns the highest version to which this plan migrates older data.

@@ -1,4 +1,4 @@
-//! Nodes with one defect each, which the checks find, and nothing else.
+//! Tests that the conformance checks report exactly the one defect that each test node has.
 //!
 //! This program runs itself as the nodes.
 

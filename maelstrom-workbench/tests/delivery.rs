@@ -1,4 +1,5 @@
-//! Gossip and reliable messages under faults, also with planted mistakes. One program, to link once.
+//! Tests of gossip and reliable messages under faults, also with planted mistakes. They share one binary to
+//! save link time.
 
 mod gossip;
 mod reliable;

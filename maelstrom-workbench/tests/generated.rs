@@ -1,4 +1,5 @@
-//! Generated protocols, against a naive enumeration and against known verdicts. One program, to link once.
+//! Tests generated protocols against a naive enumeration and against known verdicts. They share one binary to
+//! save link time.
 
 mod differential;
 mod timely;

@@ -1,4 +1,4 @@
-//! Histories of registers.
+//! Histories of registers for the benchmark of the linearizability checker.
 
 use std::collections::HashMap;
 

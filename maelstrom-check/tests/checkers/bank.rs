@@ -1,4 +1,5 @@
-//! The checker of `bank`, against a search of all setups and against a bank that works.
+//! Compares the `bank` checker with a brute-force search of all setups, and runs it on histories of a correct
+//! bank.
 
 use expect_test::expect;
 use maelstrom_check::checker::{Setup, Verdict};

@@ -1,4 +1,4 @@
-//! Linearizability where one object has many clients, time-outs or operations.
+//! Tests of the linearizability checker on one object with many clients, time-outs or operations.
 
 use maelstrom_check::{
     __private::model::{Reply, Request, State, StateMachine, check_state_machine},

@@ -1,4 +1,4 @@
-//! The evidence of explanations: the operations, values and reasons that they name, and no others.
+//! Tests that explanations name the operations, values and reasons that prove an anomaly, and no others.
 
 use expect_test::expect;
 use maelstrom_check::{

@@ -1,4 +1,4 @@
-//! A history is the same in every form that `HistoryFile` reads.
+//! Tests that `HistoryFile` reads the same history from each supported file format.
 
 use std::{
     fs,

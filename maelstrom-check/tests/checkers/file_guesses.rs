@@ -1,4 +1,4 @@
-//! What a file leaves open, or has in an odd form, neither makes a right history invalid nor hides a bug.
+//! Tests that ambiguous or unusual history files neither make a correct history invalid nor hide a bug.
 
 use maelstrom_check::{
     HistoryFile,

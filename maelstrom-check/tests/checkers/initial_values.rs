@@ -1,4 +1,4 @@
-//! Registers that don't start as null.
+//! Tests of registers whose initial value is not null.
 
 use expect_test::expect;
 use maelstrom_check::checker::{Setup, Verdict};

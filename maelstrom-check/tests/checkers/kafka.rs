@@ -1,4 +1,4 @@
-//! Logs: properties of all histories, and explanations of each error.
+//! Property tests of the `kafka` checker, and tests of its explanation of each error.
 
 use std::collections::BTreeMap;
 

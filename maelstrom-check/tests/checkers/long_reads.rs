@@ -1,4 +1,4 @@
-//! Histories pack the long lists that reads return, and give them back exactly.
+//! Tests that histories store the long lists of reads compactly, and return them unchanged.
 
 use std::{
     borrow::Cow,

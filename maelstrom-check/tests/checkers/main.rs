@@ -1,4 +1,5 @@
-//! Checkers against recorded verdicts, brute force and another library. One program, to link once.
+//! Compares the checkers with recorded verdicts, brute force and another library. The tests share one binary
+//! to save link time.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! A small history for each outcome, with its explanation.
+//! Tests each outcome of the checkers, and its explanation, on a small history.
 
 use expect_test::expect;
 use maelstrom_check::{

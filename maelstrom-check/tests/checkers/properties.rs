@@ -1,4 +1,4 @@
-//! Properties of all histories.
+//! Property tests of the checkers on generated histories.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,4 +1,4 @@
-//! The checker of `queue`, against a search of all that its operations can have done.
+//! Compares the `queue` checker with a brute-force search of all possible effects of the operations.
 
 use expect_test::expect;
 use maelstrom_check::{

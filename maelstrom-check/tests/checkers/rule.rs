@@ -1,4 +1,4 @@
-//! Invalid needs a witness, valid needs evidence, and anything else is unknown.
+//! Tests the rule for verdicts: invalid needs a witness, valid needs evidence, and anything else is unknown.
 
 use maelstrom_check::{
     __private::{rule, stall},
@@ -187,7 +187,7 @@ fn a_recorded_history_is_compared_with_maelstroms_whole_verdict() {
         ]
     );
 
-    // Its checker of sets overlooks the 2, but its `stats` finds no successful add.
+    // Maelstrom's set checker overlooks the 2, but its `stats` checker finds no successful add.
     let result = recorded("g-set", &[failed_add, phantom]);
     assert_eq!((result.verdict(), result.maelstrom_would()), (Invalid, &[][..]));
 

@@ -1,4 +1,5 @@
-//! Generated histories, rewritten in other shapes. A right one is never invalid, and a wrong one never valid.
+//! Tests on generated histories that are rewritten in other shapes: a correct one is never invalid, and an
+//! incorrect one never valid.
 
 use maelstrom_check::checker::Verdict;
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -146,7 +147,7 @@ proptest! {
         are_writes in vec(any::<bool>(), 0..6),
         is_wrong: bool,
     ) {
-        // Nothing tells `[version sum]` from a set with a wrong element.
+        // Nothing distinguishes `[version sum]` from a set with a wrong element.
         prop_assume!(!matches!((object, rewrite), (Object::Counter, Rewrite::ResultsWithVersions)));
 
         let calls = object.calls(&are_writes, is_wrong);

@@ -28,7 +28,7 @@ fn cycle_length(result: &CheckResult) -> usize {
     result.evidence().cycle.as_ref().unwrap().transactions.len()
 }
 
-/// Returns a cycle of so many transactions, on keys from `key` on. Each reads the append of the one before, and the last misses
+/// Returns a cycle of `length` transactions, on keys from `key` on. Each reads the append of the one before, and the last misses
 /// one of the first.
 fn chain(key: usize, length: usize) -> Vec<String> {
     let link = |at: usize| format!("[:r {} [1]] [:append {} 1]", key + at, key + at + 1);

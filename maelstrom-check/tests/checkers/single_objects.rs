@@ -1,4 +1,4 @@
-//! The words in which results describe a register without a key, and a lock.
+//! Tests the wording of results for a register without a key, and for a lock.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! Values are exact, equal if they are for Maelstrom, and totally ordered.
+//! Tests that values are exact, totally ordered, and equal whenever Maelstrom considers them equal.
 
 use std::{
     cmp::Ordering,

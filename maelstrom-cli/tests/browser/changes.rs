@@ -1,4 +1,4 @@
-//! The table of changes, on which a failure opens.
+//! Browser tests of the table of state changes, which the report of a failure shows first.
 
 use maelstrom_workbench::{
     __private::html::States,

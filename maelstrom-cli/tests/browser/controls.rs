@@ -1,4 +1,4 @@
-//! Every control, by mouse and by keyboard.
+//! Browser tests that operate every control of a report, by mouse and by keyboard.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Late copies of messages in the diagram.
+//! Browser tests of how the diagram shows late duplicates of messages.
 
 use std::time::Duration;
 

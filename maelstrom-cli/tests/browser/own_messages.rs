@@ -1,4 +1,4 @@
-//! A message that a node sends to itself.
+//! Browser tests of how a report shows a message that a node sends to itself.
 
 use maelstrom::Context;
 use maelstrom_workbench::{

@@ -1,4 +1,4 @@
-//! A report that is open in a browser.
+//! A test helper that drives a report that is open in a browser.
 
 use std::{fs, thread};
 

@@ -1,4 +1,4 @@
-//! Pictures that stay readable: large clusters, anomalies, the legend, and the table of states.
+//! Browser tests that drawings stay readable: large clusters, anomalies, the legend, and the table of states.
 
 use std::{fs, sync::LazyLock};
 
@@ -183,7 +183,7 @@ pub(crate) fn a_history_alone_shows_its_longest_legal_order(driver: &Driver) {
         assert!(labels.iter().any(|label| label.text == operation), "{operation}: {labels:?}");
     }
 
-    // It has no times.
+    // The history has no times, so the story shows none.
     let story = screen.texts("#inspector").concat();
     assert!(story.contains("process 0: write 1 → ok") && !story.contains(" ms"), "{story}");
 

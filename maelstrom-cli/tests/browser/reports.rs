@@ -1,4 +1,4 @@
-//! What a report shows when it is opened, and in each of its tabs, by what its data have.
+//! Browser tests of what a report shows when it is opened and in each tab, depending on its data.
 
 use maelstrom_workbench::{
     __private::html::{StoryStep, StoryTarget},
@@ -72,7 +72,7 @@ pub(crate) fn a_register_that_is_not_linearizable(driver: &Driver) {
         let operation = expected::operation(page.data, suspect.index);
         let (node, call) = (&page.data.nodes[operation.node], format!("{} {}", operation.f, operation.value));
 
-        // It is in the list of suspects, or a step of the story.
+        // The operation appears in the list of suspects, or as a step of the story.
         let names = [format!("{node}: {call}"), format!("(at {node}): {call}")];
         let shown = page.text_of("inspector");
         assert!(names.iter().any(|name| shown.contains(name)), "{names:?} in {shown}");

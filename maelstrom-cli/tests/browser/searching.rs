@@ -1,4 +1,5 @@
-//! What the search finds, and that its results and the reader's place survive.
+//! Browser tests of the search in a report: what it finds, and that its results and the reader's position are
+//! kept.
 
 use std::collections::BTreeMap;
 
@@ -137,7 +138,7 @@ pub(crate) fn a_reload_keeps_the_place_in_the_table(driver: &Driver) {
     assert_eq!(page.get::<String>(in_middle), row);
 }
 
-/// Its state has more than 10,000 bytes.
+/// A node whose state has more than 10,000 bytes.
 #[derive(Debug)]
 struct Stock {
     items: BTreeMap<u64, u64>,

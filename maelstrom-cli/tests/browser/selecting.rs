@@ -103,7 +103,7 @@ pub(crate) fn what_is_clicked_is_selected_with_its_messages(driver: &Driver) {
     let heading = format!("{} at {}", operation.f, data.nodes[operation.node]);
     assert!(page.text_of("inspector").contains(&heading));
 
-    // Its value in the propagation of values, by a link.
+    // A link leads from the operation to the propagation of its value.
     let value = data
         .propagation
         .as_ref()

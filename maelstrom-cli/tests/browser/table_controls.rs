@@ -1,4 +1,4 @@
-//! Moving about in the table of changes, and the controls around it.
+//! Browser tests of navigation in the table of changes, and of the controls around it.
 
 use maelstrom_workbench::run_report::ReportData;
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! Addresses that lead to a view, live runs that keep it, and drawings that are saved.
+//! Browser tests of URLs that link to a view, of live runs that keep the view, and of saving drawings.
 
 use std::{fs, process::Stdio, thread, time::Duration};
 
@@ -71,7 +71,7 @@ pub(crate) fn a_live_run_keeps_its_view_when_it_reloads(driver: &Driver) {
     };
     let is_ready = "document.body?.dataset.ready === 'yes'";
     wait_for(&format!("{is_ready} && report.operations.length > 2 && (window.isOld = true)"));
-    // It has just loaded, so it does not reload before the view is in the address.
+    // Wait for a fresh reload, so that the page does not reload again before the view is in the address.
     wait_for(&format!("!window.isOld && {is_ready}"));
     let view =
         "selection.open('latency'); selection.select({ kind: 'operation', id: report.operations[1].index });

@@ -1,4 +1,4 @@
-//! Advice is true or absent.
+//! Tests that the program gives advice only where it applies.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Machines with few open files or a full disk, and nodes that write escape codes.
+//! Tests with a low limit on open files, a full disk, and nodes that write escape codes.
 
 use std::{fs, process::Command};
 

@@ -1,4 +1,4 @@
-//! Programs in lock step that take long.
+//! Tests of slow programs in lock step.
 
 use test_support::{
     sandbox,

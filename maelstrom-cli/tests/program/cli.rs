@@ -312,7 +312,7 @@ fn a_simulated_test_writes_its_results() {
     let begun = at(&["history-start"]).as_integer().and_then(Integer::as_i64);
     assert_eq!(history.lines().next().and_then(time).zip(begun).map(|(time, begun)| time + begun), first);
 
-    // The same seed gives the same run, in another directory.
+    // A second run with the same seed has the same journal, and is stored in another directory.
     assert_eq!(sandbox.run(args).status, 0);
     assert_eq!(sandbox.read("store/latest/journal.jsonl"), journal);
     let folders = fs::read_dir(sandbox.path().join("store/echo"))

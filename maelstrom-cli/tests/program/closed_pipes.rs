@@ -1,4 +1,4 @@
-//! The reader of the program's output goes away, as `head` does.
+//! Tests of a broken pipe: the reader of the program's output exits early, as `head` does.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! A stored run.
+//! An example of a stored run, for use in tests.
 
 use std::{fs, os::unix::fs::symlink, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! `test --find` names the handlers that never ran, if the program tells them.
+//! Tests that `test --find` names the handlers that never ran, if the program reports its handlers.
 
 use test_support::{
     sandbox,

@@ -242,7 +242,7 @@ mod with_little_memory {
 
     use test_support::sandbox::{Outcome, run};
 
-    /// Checks what a shell command prints, with so many MB of address space.
+    /// Checks what a shell command prints, with the address space limited to `megabytes`.
     fn check(megabytes: usize, workload: &str, source: &str) -> Outcome {
         let script = format!(
             "({source}) | (ulimit -c 0; ulimit -v {}; \"$0\" check -w {workload} -)",

@@ -26,7 +26,7 @@ fn transcript(sandbox: &Sandbox, lines: &[&str]) -> String {
         format!("$ {line}\n{} {}\n", outcome.status, outcome.stderr.trim_end().replace(&folder, "."))
     };
 
-    // It is there already if this is the second call.
+    // The link already exists if this is the second call.
     let _ = symlink(program, sandbox.path().join("workbench"));
     lines.iter().map(run).collect()
 }

@@ -1,4 +1,4 @@
-//! Programs in lock step that make something large or endless, under a memory cap.
+//! Tests of programs in lock step that produce large or endless data, under a memory limit.
 
 use std::process::Command;
 

@@ -415,7 +415,7 @@ fn stored(workload: &str, lines: &str) -> Sandbox {
     sandbox
 }
 
-/// Reads lines of process, type, function, and the value with any further members as JSON. They are 10 ms apart.
+/// Reads lines of process, type, function, and the value with any further fields as JSON. They are 10 ms apart.
 fn history(lines: &str) -> History {
     let entry = |(index, line): (usize, &str)| {
         let [process, kind, f, value] = line.trim().splitn(4, ' ').collect::<Vec<_>>().try_into().unwrap();

@@ -1,4 +1,4 @@
-//! Command lines and stores as people have them for Maelstrom.
+//! Tests that command lines and store directories made for Maelstrom also work with the workbench.
 
 use std::{
     fs,
@@ -96,7 +96,7 @@ fn runs_of_maelstrom_are_listed_and_served() {
 fn analyze_takes_an_index_or_a_path() {
     let sandbox = sandbox_with_run();
 
-    // It is later, although its workload comes first. Its read has the value.
+    // This run is the later one, although its workload sorts first. Its read returns the value.
     let later = sandbox.path().join("store/a/20250101T000000.000Z");
     fs::create_dir_all(&later).unwrap();
     fs::write(later.join("results.json"), RESULTS).unwrap();

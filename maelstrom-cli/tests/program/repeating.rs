@@ -1,4 +1,4 @@
-//! Programs in lock step whose runs do not repeat.
+//! Tests of nondeterministic programs in lock step.
 
 use test_support::{
     sandbox,

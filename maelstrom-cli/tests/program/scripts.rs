@@ -1,4 +1,5 @@
-//! Scripts as editors and systems save them. Each runs as under Maelstrom, or its defect is named, in every mode.
+//! Tests of node scripts as various editors and systems save them. In every mode, each runs as under
+//! Maelstrom, or its defect is reported.
 
 use std::fs;
 

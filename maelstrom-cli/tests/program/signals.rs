@@ -1,4 +1,4 @@
-//! Signals, in real time and in simulations.
+//! Tests of signal handling, in real time and in simulations.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! Stored runs, explained and checked again; and many runs.
+//! Tests of explaining and rechecking stored runs, and of handling many runs.
 
 use std::{fs, panic::catch_unwind, path::Path};
 

@@ -1,4 +1,4 @@
-//! What a person reads in the terminal, and the report of `check`.
+//! Tests of the terminal output, and of the report of `check`.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The bytes between nodes, and `--falls-silent`.
+//! Tests of the count of bytes sent between nodes, and of `--falls-silent`.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `--client-timeout` and `--recovery-time`.
+//! Tests of the options `--client-timeout` and `--recovery-time`.
 
 use expect_test::expect;
 use maelstrom_workbench::history::{History, Operation};

@@ -1,4 +1,4 @@
-//! Requests and their statuses.
+//! Tests of HTTP requests to `run`, and of their status codes.
 
 use std::{
     io::{self, Write},

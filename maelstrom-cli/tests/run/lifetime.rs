@@ -1,4 +1,4 @@
-//! Starts and ends, data, recordings, and nodes that misbehave.
+//! Tests of starting and stopping `run`, of its data and recordings, and of nodes that misbehave.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     ];
     let deep = test_support::trials![deep_memory_stays_flat_with_stale_reads_and_errors];
 
-    // It reads `/proc`.
+    // The deep test reads `/proc`.
     if cfg!(target_os = "linux") {
         trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
     }

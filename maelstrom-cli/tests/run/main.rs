@@ -1,4 +1,4 @@
-//! The command `run`. This program is also its node.
+//! Tests of the command `run`. This test binary also acts as the node under test.
 
 #![allow(clippy::unwrap_used)]
 
@@ -54,7 +54,7 @@ fn start(sandbox: &Sandbox, options: &str) -> Live {
     start_with_stderr(sandbox, options, Stdio::null())
 }
 
-/// Its stderr is the file `log`.
+/// Starts `run` with its stderr redirected to the file `log`.
 fn start_with_log(sandbox: &Sandbox, options: &str) -> Live {
     start_with_stderr(sandbox, options, File::create(sandbox.path().join("log")).unwrap().into())
 }

@@ -1,4 +1,4 @@
-//! Replies that reach no request, which `run` names as `test` does.
+//! Tests that `run` reports replies that match no request, as `test` does.
 
 use rustix::process::Signal;
 use serde_json::json;

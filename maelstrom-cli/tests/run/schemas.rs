@@ -1,4 +1,4 @@
-//! A node serves whatever its schema does, and the log names the problem.
+//! Tests that a node is served even if its schema is faulty, and that the log names the problem.
 
 use std::{
     borrow::Cow,

@@ -1,4 +1,4 @@
-//! The file in which a node tells `run` its status.
+//! Tests of the file through which a node reports its status to `run`.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! The prompt, and a node that a person has started. `script` provides the terminal.
+//! Tests of the interactive prompt, and of a node that is started by hand. `script` provides the terminal.
 
 use std::process::{Command, Stdio};
 

@@ -1,4 +1,4 @@
-//! Prepares the test programs.
+//! The build script, which prepares the test binaries.
 
 #[expect(dead_code, reason = "the tests of gossip read the rest")]
 #[path = "../gossip/mistakes.rs"]

@@ -1,4 +1,4 @@
-//! Copies the source of a protocol for a test, with a switch for each of its mistakes.
+//! Mutation testing: copies the source of a protocol for a test, with a switch for each planted mistake.
 
 use std::{env, fmt::Write, fs, path::Path};
 

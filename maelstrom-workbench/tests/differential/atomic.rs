@@ -42,7 +42,7 @@ fn stored_value(_: &u8, value: &u8) -> [u8; 1] {
 
 const MARK: &str = "is converted";
 
-/// A conversion has no node, so it leaves a mark, at which `#[loaded]` runs the protocol's instructions.
+/// A migration has no node, so it leaves a mark, at which `#[loaded]` runs the protocol's instructions.
 fn mark(storage: Storage<'_>) -> Result<()> {
     storage.put(MARK, &true)
 }

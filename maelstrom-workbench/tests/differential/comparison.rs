@@ -160,7 +160,8 @@ impl Case {
             return Ok(());
         }
 
-        // The same holds for an end without the upgrade, which the property may need.
+        // The search does not judge a trace that ends without the upgrade either, since the property may need
+        // the upgrade.
         if budget.upgrades > 0 && result.to_string().contains("it does not hold after a trace without") {
             return Ok(());
         }

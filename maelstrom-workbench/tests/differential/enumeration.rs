@@ -54,7 +54,8 @@ pub(crate) enum Unsuitable {
     Tie,
     /// The verdict would rightly be unknown.
     ClientNeverFinishes,
-    /// It would too if clients finished only because their handlers failed, or were cut short.
+    /// Clients finish only because their handlers failed or were cut short, so the verdict would rightly be
+    /// unknown.
     NeverServed,
 }
 
@@ -200,7 +201,7 @@ impl Enumeration<'_> {
         for (index, InFlight { message, is_stranded }) in world.in_flight.iter().enumerate() {
             let is_queued = self.is_queued(world, index);
 
-            // Only a recovery tells a message that is lost from one that stays in flight.
+            // Only a recovery distinguishes a lost message from one that stays in flight.
             if *is_stranded && self.needs_recovery(world) {
                 self.findings.note(Feature::LossByKill);
                 let mut next = world.clone();

@@ -356,7 +356,8 @@ impl Generator<'_> {
         let mut handlers: Vec<Handler> =
             (0..HANDLERS).map(|id| self.handler(id + 1, may_wait && id < waiting)).collect();
 
-        // Otherwise most of the protocols that are small enough would be those whose nodes never talk.
+        // Make the first handler send a message. Without this, most protocols that are small enough would
+        // have nodes that never communicate.
         let talks = |instruction: &Instruction| {
             matches!(instruction, Send(..) | SendReliably(_) | SendDetached(..) | Broadcast(_) | Call(..))
         };
@@ -381,7 +382,7 @@ impl Generator<'_> {
         };
         let mut idioms: Vec<&Idiom> = IDIOMS.iter().filter(is_allowed).collect();
 
-        // Those of the themes count twice.
+        // List the idioms that have a theme twice, so that they are drawn more often.
         let themed: Vec<&Idiom> = idioms.iter().copied().filter(|idiom| idiom.theme.is_some()).collect();
         idioms.extend(themed);
 

@@ -1,4 +1,4 @@
-//! Messages in the enumeration.
+//! The representation of messages in the enumeration that serves as the test oracle.
 
 use std::rc::Rc;
 

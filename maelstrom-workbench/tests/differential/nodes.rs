@@ -257,7 +257,7 @@ impl Register for Mutex<u8> {
     }
 }
 
-/// It looks like a derived one, without the `..` that would admit the omission.
+/// Imitates a derived `Debug`, without the `..` that would reveal that a field is omitted.
 impl fmt::Debug for Omitted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Omitted").finish()

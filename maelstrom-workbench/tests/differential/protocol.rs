@@ -56,7 +56,7 @@ pub(crate) struct Protocol {
     /// The time for that, unless it is the default.
     pub(crate) own_recovery_time: Option<Grains>,
     pub(crate) has_ordered_links: bool,
-    /// Those of the calls between nodes. If they have any, the requests of clients have [given ones](Keys::Given).
+    /// The idempotency keys of calls between nodes. If this is set, clients send [given keys](Keys::Given).
     pub(crate) keys: Option<Keys>,
 }
 
@@ -93,7 +93,7 @@ pub(crate) enum Visibility {
     Shown,
     /// A manual `Debug` omits it.
     Omitted,
-    /// It is in a `lock::Mutex`.
+    /// The hidden value is in a `lock::Mutex`.
     Locked,
     /// The node has no `Debug`.
     Opaque,
@@ -130,7 +130,7 @@ pub(crate) struct ClientCall {
 pub(crate) enum Request {
     /// Replies with the value at the end of the handler.
     Run(HandlerId),
-    /// The same, but only for peers. A client goes on with [`REFUSED`].
+    /// Like `Run`, but only peers may call it. A client is refused, and continues with [`REFUSED`].
     Confide(HandlerId),
     /// A `Run` with an unknown field, which [some nodes](NodeType::denies_unknown_fields) refuse.
     Misspelt(HandlerId),
@@ -173,7 +173,7 @@ pub(crate) enum Instruction {
     CancelDurably(HandlerId),
     /// Waits until a place holds another value. Adds to the value whether it does.
     Until(Place),
-    /// The same for the map's entry that holds [`Place::Storage`].
+    /// Like `Until`, but waits for the map entry that holds [`Place::Storage`].
     UntilEntry,
     /// Completes the oldest deferred reply with the value.
     Release,

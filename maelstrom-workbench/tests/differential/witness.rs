@@ -1,4 +1,5 @@
-//! Watches nodes from the inside, in the enumeration and in timed runs. It never affects what they do.
+//! Instrumentation that observes nodes from the inside, in the enumeration and in timed runs. It never
+//! affects what they do.
 //!
 //! An engine shows only its next deadline, so the interpreter reports each timer here. The time is passed as a function,
 //! so that the model checker sees no reading of a clock that the protocol does not make.
@@ -152,7 +153,8 @@ impl Witness {
         }
         self.next_id.set(id + 1);
 
-        // It is part of the present step in the model checker, but a step of its own in a timed run.
+        // A timer without a delay fires within the current step in the model checker, but in a step of its
+        // own in a timed run.
         if delay == 0 {
             self.note(Feature::ZeroDelay);
             self.update(|findings| findings.has_unmodelled_time = true);

@@ -1,4 +1,4 @@
-//! Fields that gossip in each kind of node, with each ready type.
+//! Tests of gossiped fields in each kind of node, with each built-in CRDT.
 
 use std::{
     cell::RefCell,
@@ -59,7 +59,7 @@ fn counters_and_removals_stay_right_when_a_node_restarts_empty() {
         cluster.client("n2").take("egg".to_owned()).await?;
         cluster.sleep(SETTLED).await;
 
-        // It writes before it has anything back.
+        // `n1` loses its disk, and writes before it has received any state from its peers.
         cluster.partition([&["n1"][..], &["n0", "n2"][..]]).await;
         cluster.lose_disk("n1").await;
         cluster.client("n1").put("jam".to_owned()).await?;

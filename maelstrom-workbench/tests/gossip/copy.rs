@@ -1,4 +1,5 @@
-//! The checks of `protocol.rs` and `rules.rs` find each mistake in a copy of the protocol.
+//! Mutation tests: the checks of `protocol.rs` and `rules.rs` must find each mistake planted in a copy of the
+//! protocol.
 //!
 //! That the copy compiles here also shows that the protocol needs only the public API of the runtime, and `driver_api::steps`.
 

@@ -511,7 +511,7 @@ fn a_durable_restart_costs_what_was_missed() {
     }
 }
 
-/// The runtime holds the first messages of so many nodes for longer than a peer may be silent.
+/// In a cluster this large, the runtime holds the first messages for longer than a peer may be silent.
 fn the_halves_of_a_large_cluster_settle() {
     const NODES: usize = 120;
     let large = cluster(NODES, Tuning { peers: Peers::tree(32), ..HUB }).latency(ms(5)).time_limit(ms(60_000));

@@ -1,4 +1,4 @@
-//! What one node does with the deltas of other versions, and with its own across stops and restarts.
+//! Tests of how a node handles deltas from other versions, and its own deltas across stops and restarts.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 

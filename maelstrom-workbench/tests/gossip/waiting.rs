@@ -1,4 +1,5 @@
-//! What a node can wait for and see: replicas of its change, having caught up, and peers that are away.
+//! Tests of waiting until a change is replicated or a node has caught up, and of listing the peers that are
+//! away.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -227,7 +228,7 @@ fn all_see_who_is_away_until_one_forgets_it() {
         let report = test.falls_silent(secs(1)).run();
         report.assert_valid();
 
-        // It only gets greetings, after the start and the change at 23 s.
+        // `n0` receives only greetings, after the start and the change at 23 s.
         let sent = report.runs()[0].journal.iter().filter(|event| event.kind == EventKind::Send);
         let greetings: Vec<_> =
             sent.filter(|event| event.time > secs(20) && event.line.contains(r#""dest":"n0""#)).collect();

@@ -1,4 +1,4 @@
-//! One node that gossips: its messages, its storage, and mistakes in its use.
+//! Tests of a single gossiping node: its messages, its storage, and misuse of the API.
 
 use std::{collections::BTreeSet, time::Duration};
 

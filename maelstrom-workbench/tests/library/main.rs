@@ -1,4 +1,4 @@
-//! Simulation, model checking, services and reports. One program, to link once.
+//! Tests of simulation, model checking, services and reports. They share one binary to save link time.
 
 #![allow(clippy::unwrap_used)]
 

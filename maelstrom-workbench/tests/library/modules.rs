@@ -134,7 +134,7 @@ fn each_crate_consists_of_its_layers() {
     for (sources, layers) in [(sources(), &LAYERS[..]), (runtime_sources(), &RUNTIME_LAYERS[..])] {
         let mut folders: BTreeSet<String> =
             sources.iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
-        // It has only documentation.
+        // The module `annotations` contains only documentation, so it belongs to no layer.
         folders.remove("annotations");
 
         assert_eq!(folders, layers.iter().copied().map(str::to_owned).collect());

@@ -1,4 +1,4 @@
-//! What programs can't read of each other, in lock step and in real time.
+//! Tests of programs that can't read each other's data, in lock step and in real time.
 
 use std::{process::Stdio, sync::Arc, time::Duration};
 
@@ -104,7 +104,7 @@ pub(crate) fn a_message_that_a_program_cannot_read_is_named_in_real_time() {
 }
 
 pub(crate) fn errors_between_programs_in_another_language_count_by_their_codes() {
-    // It has no operations of its own. After its `init` it answers each request with an error.
+    // This program sends no operations of its own. After `init`, it answers each request with an error.
     let refusing = |code: u8| {
         let script = r#"while read -r line; do
             src=${line#*\"src\":\"}; src=${src%%\"*}

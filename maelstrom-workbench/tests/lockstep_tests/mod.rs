@@ -1,4 +1,4 @@
-//! Tests of programs that are this test's binary, by subject.
+//! Tests that run this test binary as the node program, grouped by subject.
 
 pub(crate) mod atomic;
 pub(crate) mod budgets;

@@ -1,4 +1,5 @@
-//! What makes the switches between a simulation and its programs fewer and cheaper, and changes no run.
+//! Tests of the optimizations that make switches between a simulation and its programs fewer and cheaper
+//! without changing any run.
 
 use std::{env, fs, process::Stdio, time::Duration};
 

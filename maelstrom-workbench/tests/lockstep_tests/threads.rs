@@ -11,7 +11,7 @@ use maelstrom_workbench::{
     workload::Echo,
 };
 
-/// So long that no test sees its end, however busy the machine is.
+/// A real-time wait that outlasts every test, however busy the machine is.
 const REAL_WAIT: Duration = Duration::from_secs(3600);
 
 /// What is left of the handwritten node.
@@ -61,7 +61,7 @@ impl Ported {
 }
 
 pub(crate) fn play(port: Port) {
-    // It stands for a worker of `#[tokio::main]`, since these tests are built without tokio.
+    // This thread stands in for a worker of `#[tokio::main]`, since these tests are built without tokio.
     if matches!(port, Port::OuterRuntime | Port::IdleThreads) {
         thread::spawn(|| thread::sleep(REAL_WAIT));
     }

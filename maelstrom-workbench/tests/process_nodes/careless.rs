@@ -131,7 +131,7 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
     }
 }
 
-/// Stops this process for so many seconds. Like one on a busy machine, it then wants a processor and gets none.
+/// Stops this process for `seconds`, to imitate a process that gets no CPU time on a busy machine.
 pub(super) fn starve(seconds: u32) {
     let script = format!("kill -STOP $PPID; sleep {seconds}; kill -CONT $PPID");
     assert!(process::Command::new("/bin/sh").args(["-c", &script]).status().unwrap().success());

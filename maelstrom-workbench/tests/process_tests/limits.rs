@@ -1,4 +1,4 @@
-//! What nodes can make large has a limit.
+//! Tests of the size limits on what node processes can produce.
 
 use std::{
     env,

@@ -336,7 +336,7 @@ pub(crate) fn mistakes_in_handlers_are_named() {
     "#]].assert_eq(&findings(&mistakes, "echo"));
 }
 
-/// Only Linux tells what is in a pipe.
+/// Only Linux reports what is in a pipe.
 pub(crate) fn a_handler_that_blocks_the_reading_loop_is_named() {
     let outcome = run("waits in its loop", "echo", false);
     let named = "n0 stopped reading its input: a handler that waits, as for a reply, must not block the loop that reads stdin";

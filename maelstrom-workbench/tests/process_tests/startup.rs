@@ -1,4 +1,4 @@
-//! Start-up is no harsher than Maelstrom's.
+//! Tests that the start-up of nodes is no stricter than in Maelstrom.
 
 use std::env;
 

@@ -1,4 +1,4 @@
-//! `explore` fails no correct design.
+//! Tests that `explore` raises no false alarm on designs that are correct under their declared assumptions.
 //!
 //! `setting` draws what a test declares, each of the `designs` is correct for any delay that its setting allows, and `protocol` joins the two.
 //!
@@ -35,7 +35,7 @@ struct Results {
     coverage: BTreeMap<&'static str, u64>,
     /// The protocols that only `explore` fails.
     false_alarms: BTreeMap<u64, String>,
-    /// Those that `find` fails too.
+    /// The protocols that fail in both `explore` and `find`.
     failed_runs: BTreeMap<u64, String>,
 }
 
@@ -73,7 +73,8 @@ fn check(seed: u64, results: &Mutex<Results>) {
     let protocol = Protocol::draw(seed);
     let explored = protocol.test.explore(RUNS_OF_EXPLORE);
 
-    // So many runs take long, and matter only to tell who is to blame.
+    // The runs of `find` take long. They are needed only to decide whether a failure is a false alarm of
+    // `explore`.
     let found = has_failed(&explored).then(|| protocol.test.find(RUNS_OF_FIND));
     let outcomes = outcomes(&explored);
 

@@ -1,4 +1,4 @@
-//! A design in a setting, whatever the type of its nodes.
+//! A design combined with a test setting, independent of the type of its nodes.
 
 use std::fmt;
 

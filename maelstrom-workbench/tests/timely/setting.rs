@@ -1,4 +1,4 @@
-//! What a test declares, drawn within what its design needs.
+//! The options that a generated test declares, drawn at random within the assumptions of its design.
 
 use std::{sync::Arc, time::Duration};
 
@@ -30,7 +30,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(3);
 /// With the default, most runs would end before their first fault.
 const FAULT_INTERVAL: Duration = Duration::from_secs(1);
 const CALLS_OF_SCENARIO: usize = 4;
-/// It is enough even if each of those calls times out.
+/// The time allowed for the scenario's calls. This is enough even if each of them times out.
 const TIME_FOR_CALLS: Duration = Duration::from_secs(25);
 
 type Feature = (&'static str, fn(&Setting) -> bool);
@@ -105,7 +105,7 @@ pub(super) struct Setting {
     distribution: Distribution,
     delays: Delays,
     link_faults: Vec<FaultKind>,
-    /// It hits only a further role, on which no design depends.
+    /// A fault that hits only an additional role, on which no design depends.
     bystander_fault: Option<FaultKind>,
     injects_faults: bool,
     /// The test declares kills, which no design has to survive, and assumes that they spare the design's nodes.
@@ -116,7 +116,7 @@ pub(super) struct Setting {
     seed: u64,
     /// The factor by which all durations are longer than usual. The other fields include it.
     pub(super) scale: u32,
-    /// Each `sometimes` property becomes true once in so many steps of a run.
+    /// For each `sometimes` property, the period, in steps of a run, with which it becomes true.
     sometimes_periods: Vec<u64>,
 }
 

@@ -1,4 +1,5 @@
-//! The laws of adding a property: it hides the failure of no other, and one that always holds changes no verdict.
+//! Metamorphic tests of adding a property: it hides the failure of no other, and one that always holds
+//! changes no verdict.
 
 use maelstrom::Node;
 use maelstrom_workbench::{__private::RUNS_PER_ROUND, Exploration, Run, Simulation, checker::Verdict};
@@ -20,9 +21,10 @@ pub(crate) enum Added {
     TrueInvariantOfCluster,
     TrueLiveness,
     TrueAssumption,
-    /// It holds at the end, and panics while a node is down.
+    /// A liveness property that holds at the end, and panics while a node is down.
     LivenessOfRunningNodes,
-    /// It holds once so many operations of this function have succeeded.
+    /// A liveness property that holds once the given number of operations of the named function have
+    /// succeeded.
     LivenessOfLoad(String, usize),
 }
 
@@ -69,7 +71,7 @@ pub(crate) fn check(test: &dyn Subject, limits: Option<&Limits>, seed: u64) -> O
         (2, Some(limits)) => {
             let results = [test.model_check(limits), extended.model_check(limits)];
 
-            // A property may cost states, of which the bounds allow only so many.
+            // A property may add states, and the bounds limit the number of states.
             // With more states, the audit may also fail to verify merges by `Debug`.
             let is_too_large = |result: &Exploration| {
                 !result.is_complete || result.to_string().contains("too large to verify")

@@ -1,4 +1,4 @@
-//! One case, and what it has to give in each mode.
+//! One generated test case, and its expected result in each mode.
 
 use std::{
     cell::RefCell,

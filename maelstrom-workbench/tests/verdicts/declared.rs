@@ -1,4 +1,5 @@
-//! Holds a run against what its test declares. It follows the manual, and uses none of the workbench's logic.
+//! Checks a run against what its test declares. The checks follow the manual, and use none of the workbench's
+//! logic.
 
 use std::{collections::BTreeMap, time::Duration};
 

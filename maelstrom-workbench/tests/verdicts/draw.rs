@@ -1,4 +1,4 @@
-//! Random choices of a case.
+//! The source of random choices for a generated test case.
 
 use std::time::Duration;
 

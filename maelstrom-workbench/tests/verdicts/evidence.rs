@@ -1,4 +1,4 @@
-//! What a single run shows, read without the workbench's checkers.
+//! Extracts what a single run shows, without using the workbench's checkers.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The law that an option which a mode ignores does not change its verdict.
+//! Tests that an option that a mode ignores does not change that mode's verdict.
 
 use std::{sync::Mutex, time::Duration};
 

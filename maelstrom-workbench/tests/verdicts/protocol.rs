@@ -9,7 +9,7 @@ use crate::verdicts::{draw::Draw, limits::Limits, subject::Subject};
 
 /// The faults of links that keep every message, and make no copy.
 pub(crate) const DELAYS: &[&str] = &["hold", "reorder", "slow"];
-/// Those that lose messages.
+/// The faults of links that lose messages.
 pub(crate) const LOSSES: &[&str] = &["partition", "one-way", "loss"];
 
 /// A mistake, and the protocols that have it.
@@ -63,7 +63,7 @@ pub(crate) struct Role {
 /// A kind of fault, with the worst options that a protocol tolerates.
 #[derive(Clone, Copy)]
 pub(crate) struct Tolerated {
-    /// Its name on the command line.
+    /// The name of the fault on the command line.
     pub(crate) kind: &'static str,
     pub(crate) role: Option<&'static str>,
     pub(crate) targets: &'static [Targets],

@@ -1,4 +1,4 @@
-//! What has to hold in every case.
+//! The rules that must hold in every generated test case.
 
 /// A promise of the workbench.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -145,7 +145,7 @@ fn draw_faults(
 
     let (mut nemeses, mut survives) = (Vec::new(), Vec::new());
     for tolerated in &facts.tolerates {
-        // Its own holds are the other way in which a test bounds the delays of a search.
+        // Besides `max_delay`, a test can bound the delays of a search by declaring `hold` faults of its own.
         let bounds_delays = tolerated.kind == "hold" && facts.needs_bounded_delays && max_delay.is_none();
         let is_relied_on = tolerated.kind == "upgrade" && facts.clients == Clients::WholeLoad;
         if !kinds.contains(&tolerated.kind) && !bounds_delays && !is_relied_on {

@@ -15,7 +15,7 @@ use maelstrom_workbench::{
 /// The parameter is its version.
 #[derive(Debug, Default, Hash)]
 struct Tally<const VERSION: u8> {
-    /// Its replies wait for the sync of this field.
+    /// The node's replies wait until this field is synced.
     stored: Durable<u64>,
     count: u64,
     /// The last number from `n0`, and how often that was too high or too low.
@@ -47,7 +47,7 @@ impl<const VERSION: u8> Tally<VERSION> {
         }
     }
 
-    /// Its reply is sent in a later step.
+    /// Reads the count of `n0`, so the reply is sent in a later step.
     #[rpc(reply(count))]
     async fn ask(_: &Handle<Self>, ctx: &Context<Self>) -> Result<u64> {
         ctx.peer("n0").read().await
@@ -80,7 +80,7 @@ pub(super) struct Failure {
     pub(super) run: Box<dyn Fn() -> Run>,
     /// Runs the failing test, as a user does.
     pub(super) assert_valid: Box<dyn Fn()>,
-    /// How the terminal tells it, unless it is a trace.
+    /// How the terminal describes it, unless it is a trace.
     pub(super) telling: Option<Telling>,
     /// Whether it is a failure of the time itself, which the steps of the debugger don't have.
     pub(super) needs_time: bool,

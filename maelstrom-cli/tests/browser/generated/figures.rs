@@ -1,4 +1,4 @@
-//! The figures of a page, against the history and the journal of its run.
+//! Compares the figures on a report page with the history and the journal of its run.
 
 use std::collections::{BTreeMap, BTreeSet};
 

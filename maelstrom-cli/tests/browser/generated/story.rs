@@ -1,4 +1,4 @@
-//! The lines of a story, on the page and in the terminal, against the record of their run.
+//! Compares the story of a failure, on the page and in the terminal, with the journal and states of its run.
 
 use maelstrom_workbench::{
     __private::{Telling, html::StoryStep},

@@ -1,4 +1,4 @@
-//! The table of changes as the browser shows it, against the record of its run.
+//! Compares the table of changes in the browser with the journal and states of its run.
 
 use std::collections::BTreeSet;
 
@@ -168,7 +168,7 @@ impl Check<'_> {
         assert_eq!(told, causes, "{cell:?}");
         assert_eq!(cell.lines[1..], self.record.changes(first, last), "{cell:?}");
 
-        // It has all changes of its node in that time, and hides no status.
+        // The cell has all changes of its node in that time, and hides no status.
         for at in cell.steps[0]..=cell.steps[steps.len() - 1] {
             let step = &self.record.steps[at];
             let has_change = step.node == cell.node && !self.record.changes(step, step).is_empty();
@@ -255,7 +255,8 @@ impl Check<'_> {
         }
     }
 
-    /// It is the step that has broken an invariant, or that has given an id for the second time. Time alone may also break one.
+    /// Checks that the step marked as failing is the one that broke an invariant, or that returned an id for
+    /// the second time. The passing of time alone may also break an invariant.
     fn failing_step(&mut self, cells: &[Cell]) {
         let steps = &self.record.steps;
         let expected = match self.record.run.problems.first() {

@@ -1,4 +1,5 @@
-//! What a cascade can reach, by a naive enumeration and by timed runs. It shares no code with the workbench.
+//! The test oracle: computes the states that a cascade can reach, by a naive enumeration and by timed runs.
+//! It shares no code with the workbench.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -11,7 +11,7 @@ const SPARE_NODES: usize = 2;
 
 const DEFAULT_MESSAGE_BYTES: usize = 64 << 10;
 const DEFAULT_BUFFER_BYTES: usize = 4 << 20;
-/// Room for one delta, for a few, and for many.
+/// Message size limits that fit one delta, a few, and many.
 const MESSAGE_BYTES: [usize; 4] = [1, 300, 1_500, DEFAULT_MESSAGE_BYTES];
 const BUFFER_BYTES: [usize; 4] = [100, 800, 4_000, DEFAULT_BUFFER_BYTES];
 

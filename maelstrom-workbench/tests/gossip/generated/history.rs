@@ -145,7 +145,7 @@ impl MadeRemoval {
 
         let does_update_win = path.iter().any(|within| matches!(within, Within::AwMap(_)));
         let is_concurrent = !self.seen.contains(write.receipt) && !write.seen.contains(self.receipt);
-        // Otherwise the write is in an entry that the remover did not know.
+        // Without an overlap, the write is in an entry that the remover did not know.
         let may_share_entry = write.seen.overlaps(self.undone);
 
         !does_update_win && is_concurrent && may_share_entry && self.aims_at(write)

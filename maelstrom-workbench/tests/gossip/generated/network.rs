@@ -1,4 +1,4 @@
-//! [`Network`]: the messages under way, which it never reads.
+//! [`Network`]: holds the messages in flight, and never reads their contents.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,5 @@
-//! The nodes, which all take the same requests, but for one about the added field.
+//! The node types of the generated tests. All accept the same requests, except for one that concerns the
+//! added field.
 
 use std::{
     any::Any,

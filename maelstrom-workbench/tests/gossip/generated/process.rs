@@ -11,7 +11,7 @@ use super::{
     types::{NewState, OldState},
 };
 
-/// Its times count from its start.
+/// A running node of any version. All times are measured from the start of the process.
 pub(super) trait Process {
     fn handle(&mut self, now: Duration, input: Input<'_>, output: &mut Output);
     fn next_timer(&self) -> Option<Duration>;

@@ -1,4 +1,4 @@
-//! One fault in each test, with what has to come of it.
+//! Handwritten tests of progress, each with one fault and its expected result.
 
 use maelstrom::gossip::Peers;
 use serde_json::json;
@@ -12,7 +12,7 @@ use super::{cluster::Cluster, wiki::Tuning};
 /// The defaults, with sizes that are 64 times smaller.
 const HUB: Tuning =
     Tuning { peers: Peers::Hub, durable: false, message_bytes: 1 << 10, buffer_bytes: 64 << 10 };
-/// Such a page fills a message.
+/// The size of a page that fills one message.
 const PAGE_BYTES: usize = 900;
 
 /// Returns three nodes whose state takes 2.5 s to cross a link.

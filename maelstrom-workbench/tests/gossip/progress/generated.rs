@@ -30,7 +30,7 @@ const FAULT_MS: u64 = 80_000;
 /// The time to notice a fault and to find another way. The time to carry the state along it is added.
 const REROUTING: Duration = secs(20);
 
-/// Such a page fills a message, and any message without pages is smaller.
+/// The size of a page that fills one message. Every message without pages is smaller than this.
 const PAGE_BYTES: usize = 1_200;
 const OVERSIZED_BYTES: usize = 5 * PAGE_BYTES;
 /// Each node writes the page with its number. One also writes the large pages, from this one on.

@@ -1,4 +1,4 @@
-//! [`Wiki`], a node whose pages have any size, and tell which write they come from.
+//! [`Wiki`], a test node whose pages can have any size, and identify the write that they come from.
 
 use std::{
     collections::BTreeMap,

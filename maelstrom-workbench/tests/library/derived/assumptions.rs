@@ -1,4 +1,4 @@
-//! The guided phase and records end a series where an assumption does not hold.
+//! Tests that feedback-guided fuzzing and golden files end a call sequence where an assumption does not hold.
 
 use std::{env, fs, process::Command, thread, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Changes before a definite error, and in `#[loaded]`.
+//! Tests of how derived tests treat state changes before a definite error, and in `#[loaded]`.
 
 use std::{
     collections::{BTreeMap, HashSet},

@@ -1,4 +1,5 @@
-//! The guided phase of `find` gets through long series of calls, and raises no false alarm.
+//! Tests that the feedback-guided fuzzing of `find` gets through long call sequences, and raises no false
+//! alarm.
 
 use maelstrom::{Context, Durable, Error, Result};
 use maelstrom_workbench::{Report, Simulation, checker::Verdict};
@@ -92,7 +93,7 @@ fn it_needs_a_single_node_with_kills_and_no_other_load() {
     assert_eq!(tests.map(|test| has_guided_phase(&test.find(1))), [true, false, false, false]);
 }
 
-/// It relies on a service, which only a simulated run has.
+/// A node that relies on a service, which is available only in a simulated run.
 #[derive(Default)]
 struct Relay {
     last: Durable<u8>,
@@ -115,7 +116,7 @@ fn a_node_that_calls_a_service_is_left_to_the_simulated_runs() {
     assert_eq!(shown, [""; 0]);
 }
 
-/// It is correct as long as calls don't overlap.
+/// A node that is correct as long as calls don't overlap.
 #[derive(Default)]
 struct Booth {
     visits: Durable<u8>,

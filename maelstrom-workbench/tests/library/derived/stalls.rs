@@ -1,4 +1,4 @@
-//! A derived test tells of handlers that stop answering.
+//! Tests that a derived test reports handlers that stop answering.
 
 use std::{rc::Rc, time::Duration};
 
@@ -56,7 +56,7 @@ impl Printer {
     }
 }
 
-/// Its handlers wait for another request, which is no mistake.
+/// A correct node whose handlers block until another request arrives.
 #[derive(Default)]
 struct Gate {
     turn: Rc<Mutex<()>>,

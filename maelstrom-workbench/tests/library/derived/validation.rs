@@ -1,4 +1,4 @@
-//! Arguments that get past a node's checks without a hint.
+//! Tests that generated arguments pass a node's validation without a hint.
 
 use std::{
     collections::BTreeSet,
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 const PLANS: [&str; 2] = ["gold-plus", "Free Tier"];
 
-/// Such as `C-12`.
+/// A seat number, such as `C-12`.
 #[derive(Serialize, Deserialize)]
 #[serde(try_from = "String")]
 struct Seat(String);

@@ -1,4 +1,5 @@
-//! What a correct node could also do is a warning, with the line that silences it.
+//! Tests that behaviour that a correct node could also show causes only a warning, which includes the line
+//! that silences it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The faults that the reasons of a failure name are connected to it, and are told as they were.
+//! Tests that the faults named as reasons for a failure are connected to it, and are described accurately.
 
 use std::{collections::BTreeSet, time::Duration};
 

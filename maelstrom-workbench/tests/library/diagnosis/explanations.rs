@@ -31,7 +31,7 @@ impl MisnamedField {
         self.seen.insert(value);
     }
 
-    /// Its reply should have `messages`.
+    /// Deliberately wrong: the field of the reply should be `messages`.
     #[rpc(reply(values))]
     fn read(&self) -> &BTreeSet<u64> {
         &self.seen

@@ -1,4 +1,4 @@
-//! Why a test failed: explanations, shrinking, replays and schedules.
+//! Tests of failure diagnosis: explanations, shrinking, replays and schedules.
 
 mod causes;
 mod decisive_messages;

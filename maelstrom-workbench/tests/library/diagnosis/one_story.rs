@@ -1,4 +1,5 @@
-//! The text of a failure and its page tell the same story, which ends with messages where operations and faults say too little.
+//! Tests that the text of a failure and its report page show the same story, which ends with messages if
+//! operations and faults explain too little.
 
 use std::{fs, time::Duration};
 

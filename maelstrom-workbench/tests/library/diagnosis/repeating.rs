@@ -1,4 +1,4 @@
-//! Runs that do not repeat: how they are noticed, what is said of them, and what is stored.
+//! Tests of nondeterministic runs: how they are detected, reported and stored.
 
 use std::{
     collections::{BTreeSet, HashSet},
@@ -55,7 +55,7 @@ type Habits = Arc<dyn Fn(u64) -> Habit + Send + Sync>;
 
 #[derive(Debug)]
 struct Flaky {
-    /// Its order shows in the state only.
+    /// The iteration order of this set affects only the displayed state.
     seen: HashSet<u64>,
     habit: Habit,
     counts: Arc<Counts>,

@@ -1,4 +1,4 @@
-//! Schedules that people have edited.
+//! Tests of schedule files that were edited by hand.
 
 use std::time::Duration;
 

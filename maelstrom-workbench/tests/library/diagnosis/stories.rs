@@ -1,4 +1,4 @@
-//! A failure reads from top to bottom, in the user's names.
+//! Tests that the text of a failure can be read from top to bottom, and uses the names from the user's code.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -178,7 +178,7 @@ fn a_reliable_message_has_its_own_name_when_it_is_handled_or_dropped() {
 
 #[test]
 fn a_property_shows_its_own_values_in_every_mode() {
-    // Their order differs in each run, which must not look like a node that does not repeat.
+    // The order of the `HashSet` differs in each run. That must not be reported as a nondeterministic node.
     let holds = |nodes: &[&Branch]| {
         nodes
             .iter()

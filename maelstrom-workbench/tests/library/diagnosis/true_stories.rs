@@ -1,4 +1,5 @@
-//! Each line of a story has the time at which it has happened, and a loop has each of its messages.
+//! Tests that each line of a failure's story has the right time, and that a message loop is shown with all
+//! its messages.
 
 use std::time::Duration;
 

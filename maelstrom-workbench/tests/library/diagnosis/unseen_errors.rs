@@ -1,4 +1,5 @@
-//! A test that fails names the errors within nodes that no client has seen, whatever it fails by.
+//! Tests that a failing test reports the errors inside nodes that no client has seen, whatever the cause of
+//! the failure.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -92,7 +93,7 @@ impl Unlucky {
     }
 }
 
-/// It is correct, although `?` drops a call.
+/// Calls `n1` if `lin-kv` allows it. This is correct, although `?` can drop the call before it is sent.
 async fn ask_if_allowed(ctx: &Context<Unlucky>) -> Result<usize> {
     let call = ctx.peer("n1").ask(BTreeMap::new());
     ctx.lin_kv().read::<u64>("allowed").await?;

@@ -147,9 +147,9 @@ fn random_gossip_spreads_during_the_recovery() {
 enum Store {
     Linearizable,
     Sequential,
-    /// It writes something new before each read.
+    /// Like `Sequential`, but the node writes a new value before each read.
     SequentialAndFresh,
-    /// It asks another service many times before each read.
+    /// Like `Sequential`, but the node calls another service many times before each read.
     SequentialAndBusy,
     LastWriteWins,
 }

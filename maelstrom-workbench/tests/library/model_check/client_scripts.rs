@@ -19,9 +19,10 @@ use crate::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Bug {
-    /// It forgets the last addition of exactly these operations.
+    /// The node loses an addition if it is the last of exactly this sequence of operations, given by their
+    /// initials.
     After(&'static str),
-    /// It takes a request for a duplicate if another client's had the same id.
+    /// The node treats a request as a duplicate if another client's request had the same id.
     ConfusesClients,
     StopsReading,
 }

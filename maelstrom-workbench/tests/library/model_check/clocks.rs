@@ -1,4 +1,4 @@
-//! Time in the model checker.
+//! Tests of clocks and time in the model checker.
 
 use std::{cell::Cell, collections::BTreeMap, time::Duration};
 

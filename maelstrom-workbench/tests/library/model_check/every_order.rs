@@ -1,4 +1,4 @@
-//! Tests in every order of events.
+//! Tests of `every_order`, which runs a test with bounded model checking.
 
 use std::{cell::Cell, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The merging of states hides nothing from the model checker.
+//! Tests that merging equivalent states hides no behaviour from the model checker.
 
 use std::{
     cell::Cell,
@@ -171,7 +171,7 @@ fn hidden_state_in_a_search_that_is_too_large_without_merging_is_unknown() {
     assert_verdict(&result, Verdict::Unknown, "states that look equal and behave differently");
 }
 
-/// Its ids repeat after three. `Debug` does not show the counter, but `Hash` covers it.
+/// A node whose ids repeat after three. `Debug` does not show the counter, but `Hash` covers it.
 #[derive(Default, Hash)]
 struct Wraps(u8);
 
@@ -287,7 +287,7 @@ fn handles_differ_by_their_timers() {
     assert_eq!(failure.steps.len(), 4);
 }
 
-/// Its timers write nothing but storage.
+/// A node whose timers change only its storage.
 #[derive(Debug, Default)]
 struct Blinks;
 

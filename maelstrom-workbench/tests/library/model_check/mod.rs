@@ -1,4 +1,4 @@
-//! The model checker.
+//! Tests of the bounded model checker.
 
 mod bounded_delays;
 mod changing_traces;

@@ -5,7 +5,7 @@ use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
 
 const HOPS: u64 = 40;
 
-/// It passes a sum on, and one hop loses its share.
+/// A node that passes a sum from hop to hop. One hop loses its share of the sum.
 #[derive(Debug, Default, Hash)]
 struct Relay {
     hops: u64,

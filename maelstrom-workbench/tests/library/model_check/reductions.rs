@@ -196,7 +196,7 @@ impl Case {
         Self { design, nodes, has_ordered_links: random.index(4) == 0, check, bounds }
     }
 
-    /// Also returns the values that an invariant has seen.
+    /// Runs the model checker. Returns its result, and the values that an invariant has seen.
     fn search(&self, bounds: Bounds) -> (Exploration, BTreeSet<Vec<usize>>) {
         let seen = Arc::new(Mutex::new(BTreeSet::new()));
         let log = Arc::clone(&seen);

@@ -1,4 +1,4 @@
-//! What the model checker lets a restart lose.
+//! Tests of what a node can lose at a restart in the model checker.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! No limit of the model checker makes a right node invalid.
+//! Tests that reaching a limit of the model checker never makes a correct node invalid.
 
 use std::time::Duration;
 

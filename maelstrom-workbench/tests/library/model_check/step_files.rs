@@ -1,4 +1,4 @@
-//! Steps that people have written.
+//! Tests of handwritten files of model checker steps.
 
 use std::collections::BTreeSet;
 

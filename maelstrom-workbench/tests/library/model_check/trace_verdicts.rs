@@ -269,7 +269,7 @@ fn a_property_that_is_never_met_is_unknown() {
     );
 }
 
-/// It tells its value twice, and keeps nothing in storage.
+/// A node that sends its value twice, and keeps nothing in storage.
 #[derive(Debug, Default, Hash)]
 struct Repeater {
     value: u64,

@@ -103,7 +103,7 @@ fn what_the_old_version_serves_is_no_evidence_for_the_new_one() {
     assert_verdict(&upgraded_to::<13>(true).every_order(bounds), Verdict::Unknown, unserved);
     assert_verdict(&upgraded_to::<11>(false).every_order(bounds), Verdict::Unknown, unserved);
 
-    // It may well refuse some requests, as one that does not lead does.
+    // The upgraded node may refuse some requests, as a node that is not the leader does.
     assert_verdict(&upgraded_to::<11>(true).every_order(bounds), Verdict::Valid, unserved);
 }
 

@@ -84,7 +84,7 @@ fn states_merge_like_those_of_plain_fields() {
     assert_eq!(Shop::test().every_order(bounds()).states, Plain::test().every_order(bounds()).states);
 }
 
-/// It replies first, and counts in an event.
+/// A node that replies first, and updates its count in a later event.
 #[derive(Debug, Default, Hash)]
 struct Indirect {
     count: Durable<u64>,

@@ -121,7 +121,7 @@ fn a_derived_test_does_not_pass_a_handler_that_always_crashes() {
     Simulation::<Shop>::derived().allow_crash("report").find(10).assert_valid();
 }
 
-/// Its `Debug` omits the order of its parts.
+/// A node whose `Debug` omits the order in which its parts arrived.
 #[derive(Default)]
 struct Collector {
     has_begun: bool,

@@ -126,7 +126,8 @@ fn a_later_version_checks_the_data_that_it_finds() {
     assert_reports(&test.seeds(0..3).run(), "handling `init`: afterwards the invariant `is_small`");
 }
 
-/// Its invariants differ only in a number, and a run without its first call breaks the other one.
+/// A node with two invariants that differ only in a number. A run without the first call breaks the other
+/// invariant.
 #[derive(Debug, Default)]
 struct Twins {
     calls: u64,

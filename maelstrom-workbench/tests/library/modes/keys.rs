@@ -12,15 +12,15 @@ const SECOND: Duration = Duration::from_secs(1);
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mode {
     AtOnce,
-    /// It replies after its client's time-out.
+    /// The node replies after its client has timed out.
     Slow,
-    /// It passes each request on to `n0`.
+    /// The node forwards each request to `n0`.
     Proxy,
-    /// The same, with the mistake of retrying without a key.
+    /// Like `Proxy`, but with the mistake of retrying without an idempotency key.
     CarelessProxy,
     /// The mistake of losing the keys at a restart.
     Forgetful,
-    /// It loses them too, but then refuses to draw, like a node that has been rolled back.
+    /// The node loses the keys at a restart, but then refuses to draw, like a node that has been rolled back.
     Refusing,
 }
 

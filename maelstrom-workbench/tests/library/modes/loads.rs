@@ -1,4 +1,5 @@
-//! All that a client sends reaches the nodes and the model: each load, the options of calls, and one-way messages.
+//! Tests that everything a client sends reaches the nodes and the model: each load, the options of calls, and
+//! one-way messages.
 
 use std::{cell::Cell, time::Duration};
 

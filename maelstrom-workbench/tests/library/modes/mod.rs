@@ -1,4 +1,4 @@
-//! What holds in every mode of testing.
+//! Tests of behaviour that is common to all modes of testing.
 
 mod durable_fields;
 mod evidence;

@@ -1,4 +1,4 @@
-//! Histories that are held to a model: a node that specifies them.
+//! Tests of checking histories against a model, which is a node that serves as the specification.
 
 use expect_test::expect;
 use maelstrom_workbench::{

@@ -1,4 +1,4 @@
-//! The ready properties: the replicas converge, and traffic stops.
+//! Tests of the built-in properties: the replicas converge, and traffic stops.
 
 use std::{
     cell::RefCell,
@@ -18,15 +18,15 @@ use test_support::time::ms;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Manner {
-    /// It resends its elements until they are confirmed.
+    /// The node resends its elements until they are confirmed.
     Right,
     SendsOnce,
-    /// It sends with every timer.
+    /// The node sends its elements every time its timer fires.
     Chatty,
-    /// It sends with the timer of this number, too.
+    /// The node also sends its elements when the timer with this number fires.
     SendsAt(u32),
     PollsService,
-    /// It answers each confirmation with its elements, so that messages circulate without a timer.
+    /// The node answers each confirmation with its elements, which causes a message loop without any timer.
     Echoes,
 }
 

@@ -21,7 +21,7 @@ struct Leases {
     mistake: Option<Mistake>,
     granted_at: DurableMap<u64, Duration>,
     expiries: DurableTimers<u64>,
-    /// It depends on the order of all timers, their times and their random numbers.
+    /// A string that depends on the order of all timers, their times and their random numbers.
     trail: Durable<String>,
     starts: Durable<u64>,
     index: BTreeSet<u64>,
@@ -72,7 +72,8 @@ impl Leases {
     fn list(&self) -> (Vec<u64>, u64) {
         let mut keys: Vec<u64> = self.index.iter().copied().collect();
 
-        // It stands for the order of a `HashSet`, with which no run would repeat.
+        // The reversal imitates the varying order of a `HashSet`. A real one would make the runs
+        // nondeterministic.
         if *self.starts % 2 == 1 {
             keys.reverse();
         }
@@ -118,7 +119,7 @@ fn unchecked(mistake: Option<Mistake>) -> Simulation<Leases> {
         .config(move |_| mistake)
         .load(|leases, random| match random.below(5) {
             0 => leases.grant(random.below(3), 1).at_most_once().into(),
-            // It is due exactly at the first jump of the year.
+            // This lease is due exactly at the first time jump of the year.
             1 => leases.grant(random.below(3), 46).into(),
             2 => leases.age(random.below(3)).into(),
             3 => leases.list().into(),

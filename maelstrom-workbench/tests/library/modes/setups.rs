@@ -64,7 +64,7 @@ fn without_setup(caches: bool) -> Simulation<Store> {
     )
 }
 
-/// Its last call fails if a message is late or lost.
+/// Returns a test with a setup whose last call fails if a message is late or lost.
 fn store(caches: bool) -> Simulation<Store> {
     without_setup(caches)
         .setup(async |cluster| {

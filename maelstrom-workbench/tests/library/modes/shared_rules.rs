@@ -1,4 +1,4 @@
-//! The timed simulation and the model checker give the same behaviour of a node the same meaning.
+//! Tests that the timed simulation and the model checker judge the same behaviour of a node alike.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ enum Rejects {
     All,
     Final,
     Nothing,
-    /// It can't decide a history of more than one operation.
+    /// Like `Nothing`, but the checker can't decide a history of more than one operation.
     NothingButIsUnknown,
 }
 

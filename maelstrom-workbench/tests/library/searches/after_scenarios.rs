@@ -34,7 +34,7 @@ fn relays() -> Simulation<Relay> {
     Simulation::<Relay>::without_model().nodes(3).time_limit(3 * SCENARIO).load(|node, _| node.relay().into())
 }
 
-/// Its calls fail if a message is late.
+/// Adds a scenario whose calls fail if a message is late.
 fn with_impatient_scenario(test: Simulation<Relay>) -> Simulation<Relay> {
     test.scenario(async |cluster| {
         while cluster.now() < SCENARIO {

@@ -1,4 +1,5 @@
-//! Properties that need the load, a whole scenario or all nodes: they fail no correct node, and excuse no other property.
+//! Tests of properties that need the load, a whole scenario or all nodes: they fail no correct node, and hide
+//! the failure of no other property.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -29,7 +30,7 @@ impl Contender {
         Ok(())
     }
 
-    /// Its reply does not tell whether the node got its turn.
+    /// Asks `n0` for a turn. The reply does not reveal whether it was granted.
     #[rpc]
     async fn take_turn(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
         let is_granted = ctx.peer("n0").grant().await?;

@@ -1,4 +1,5 @@
-//! In some runs of `explore`, messages overtake each other and a node has two clients. A declaration removes each freedom.
+//! Tests that some runs of `explore` reorder messages and give a node two clients, and that a declaration
+//! turns off each of these.
 
 use std::time::Duration;
 

@@ -25,7 +25,7 @@ impl Lock {
     }
 }
 
-/// Rings once, so many seconds after its start.
+/// A node whose timer fires once, `SECONDS` seconds after its start.
 #[derive(Debug, Hash)]
 struct Alarm<const SECONDS: u64>;
 

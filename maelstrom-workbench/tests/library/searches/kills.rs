@@ -1,4 +1,5 @@
-//! When kills come: in turn, after a calm recovery, and during a long stall.
+//! Tests of the timing of kills in a search: in turn, after a recovery without faults, and during a long
+//! stall.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The search for rare failures.
+//! Tests of the randomized search for rare failures.
 
 mod after_scenarios;
 mod branches;

@@ -1,4 +1,4 @@
-//! A search blames nodes only for a load that their test could have made.
+//! Tests that a search fails nodes only under a load that their test could have generated.
 
 use maelstrom::{Context, Handle, Result};
 use maelstrom_workbench::{Simulation, checker::Verdict};

@@ -1,4 +1,4 @@
-//! The search for rare failures.
+//! Basic tests of the randomized search for rare failures.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! `describe`: its text, and its schema against the journals of runs, by a validator that shares no code with it.
+//! Tests the text of `describe`, and validates the journals of runs against its schema with an independent
+//! validator.
 
 use std::collections::{BTreeMap, BTreeSet};
 

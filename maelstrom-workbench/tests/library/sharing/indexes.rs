@@ -1,4 +1,4 @@
-//! An index within a part and within a model, against a node that scans.
+//! Compares an index within a part, and within a model, with a node that scans its data.
 
 use maelstrom::{DurableMap, Part, index::Indexed};
 use maelstrom_workbench::Simulation;

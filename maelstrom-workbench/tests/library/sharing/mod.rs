@@ -1,4 +1,4 @@
-//! Protocols apart from their nodes: in simulations, and as descriptions.
+//! Tests of protocols that are declared separately from their nodes: in simulations, and as descriptions.
 
 mod descriptions;
 mod indexes;

@@ -1,4 +1,4 @@
-//! The OpenAPI document against generated requests and real replies, by a validator that shares no code with it.
+//! Validates generated requests and real replies against the OpenAPI document, with an independent validator.
 
 use std::collections::{BTreeMap, BTreeSet};
 

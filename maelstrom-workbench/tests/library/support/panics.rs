@@ -1,4 +1,4 @@
-//! The text of a test's failure.
+//! Helpers that get the text of a test's failure.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -1,4 +1,4 @@
-//! The bytes between nodes.
+//! Tests of the count of bytes sent between nodes.
 
 use std::{
     cell::RefCell,

@@ -85,7 +85,7 @@ fn a_node_goes_through_its_versions_with_its_storage() {
         cluster.upgrade("n0").await;
         assert_eq!(node.about().await?.0, 3);
 
-        // It stays down, and restarts as the earlier version.
+        // A killed node stays down when it is downgraded, and restarts as the earlier version.
         cluster.kill("n0").await;
         cluster.downgrade("n0").await;
         node.about().await.unwrap_err();

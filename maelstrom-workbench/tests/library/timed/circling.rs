@@ -1,4 +1,4 @@
-//! Messages that circle for ever are named, and tokens and long loops are not.
+//! Tests that endless message loops are reported, and that circulating tokens and long finite loops are not.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -9,7 +9,7 @@ use maelstrom_workbench::{Run, Simulation, checker::Verdict, workload::Broadcast
 enum Habit {
     /// Each value goes round the ring for ever.
     Circles,
-    /// The same, with a call to a service before each hop.
+    /// Like `Circles`, but with a call to a service before each hop.
     CirclesAfterCall,
     /// Each value goes back and forth between two nodes for ever.
     Returns,

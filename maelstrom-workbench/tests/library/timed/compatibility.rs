@@ -301,7 +301,7 @@ impl Before {
     }
 }
 
-/// It renames a message, a request and a field, and adds a field, a message and a request.
+/// A later version that renames a message, a request and a field, and adds a field, a message and a request.
 #[derive(Default)]
 struct After {
     has_met_old_peer: Cell<bool>,
@@ -382,7 +382,7 @@ fn counterexample<N: maelstrom::Node>(test: &Simulation<N>, bounds: Bounds) -> S
     failure.reason.lines().next().unwrap().to_owned()
 }
 
-/// It needs a field that [`Before`] does not send.
+/// A version that requires a field that [`Before`] does not send.
 #[derive(Default)]
 struct Demanding;
 
@@ -397,7 +397,7 @@ impl Demanding {
     fn beat(&self, _count: u64, _load: u64) {}
 }
 
-/// It stores an entry without the field that [`Old`] needs.
+/// A version that stores an entry without the field that [`Old`] requires.
 struct Terse;
 
 #[maelstrom::node]

@@ -225,7 +225,7 @@ fn a_paused_node_sends_nothing_and_then_catches_up() {
     let sends = times(&run, EventKind::Send);
     assert!(!sends.iter().any(|sent| (from..to).contains(sent)));
     assert!(sends.iter().any(|sent| *sent >= to && *sent < to + ms(300)));
-    // It gets all messages that were sent to it.
+    // The paused node receives all messages that were sent to it.
     assert!(times(&run, EventKind::ReceiverDown).is_empty());
 }
 

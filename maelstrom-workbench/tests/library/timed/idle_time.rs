@@ -1,4 +1,5 @@
-//! A long wait takes few steps, and leaves a node as all steps would.
+//! Tests that a long idle period is simulated in few steps, and leaves a node in the same state as all steps
+//! would.
 
 use std::{thread, time::Duration};
 

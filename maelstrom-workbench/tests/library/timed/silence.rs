@@ -208,7 +208,8 @@ fn the_time_for_the_init_of_a_restarted_node_counts_from_the_end_of_faults() {
     assert_eq!(outcome(&paused_during_init(NEVER)), (Verdict::Invalid, vec![problem]));
 }
 
-/// It never gets past a lock that its first start has left behind, and it fails each request if it is told to.
+/// A node that never gets past a lock that its first start left behind. If `crashes` is set, it fails each
+/// request.
 #[derive(Debug)]
 struct Locked {
     crashes: bool,

@@ -1,4 +1,4 @@
-//! A message that multiplies ends its run early, and much traffic of a correct node does not.
+//! Tests that a message storm ends its run early, and that heavy traffic of a correct node does not.
 
 use std::collections::BTreeSet;
 

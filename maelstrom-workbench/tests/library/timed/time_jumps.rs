@@ -60,7 +60,7 @@ impl Holds {
     }
 }
 
-/// Its timeout is so short that many calls are retried after they have taken effect.
+/// Returns a test whose calls have such a short timeout that many are retried after they have taken effect.
 fn holds() -> Simulation<Holds> {
     jumping(Simulation::<Holds>::without_model())
         .load(|node, random| {

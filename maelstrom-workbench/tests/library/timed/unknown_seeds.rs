@@ -11,7 +11,7 @@ use maelstrom_workbench::{Report, Run, Simulation, checker::Verdict, workload::U
 
 const IS_HONEST: &str = "the node is honest";
 
-/// Its seed decides what it does for a whole run.
+/// A node whose behaviour for a whole run is decided by the seed.
 #[derive(Debug, PartialEq)]
 enum Moody {
     Serves,

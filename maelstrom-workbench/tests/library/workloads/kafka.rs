@@ -112,7 +112,7 @@ fn deep_a_leader_change_that_loses_acknowledged_messages_is_caught() {
     let (run, text) = caught(&simulation(Mistake::ForgetsWhatIsNotCopied).seeds(0..5));
     let has_type = |word: &str| run.check_results[0].1.result().contains_key(word);
     assert!(has_type("lost-write") && has_type("inconsistent-offsets"), "{text}");
-    // The same offset was assigned before and after a change.
+    // The explanation names an offset that was assigned twice: before and after a change.
     assert!(
         text.starts_with("offset ") && text.contains(" (at n0) ") && text.contains(" (at n1) "),
         "{text}"

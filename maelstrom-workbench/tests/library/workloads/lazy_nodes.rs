@@ -1,4 +1,4 @@
-//! No workload passes a node without a word that avoids its work.
+//! Tests that no workload silently passes a node that avoids doing its work.
 
 use std::time::Duration;
 

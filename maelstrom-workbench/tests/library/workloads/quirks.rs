@@ -7,7 +7,7 @@ use maelstrom_workbench::{Quirk, Simulation, workload::Echo};
 use serde_json::{Value, json};
 use test_support::time::secs;
 
-/// It uses a service in the way that the quirk is about, and ignores the answer.
+/// A node that uses a service in the way that triggers the quirk, and ignores the answer.
 #[derive(Debug)]
 struct Caller(Quirk);
 

@@ -1,4 +1,5 @@
-//! Generated lives of a sender and a receiver, whose specification is checked after every step.
+//! Generated tests of a sender and a receiver across restarts, checked against a specification after every
+//! step.
 //!
 //! The test is their network and their disks, since no fault of the workbench restores a backup. `CASES` and `FIRST_CASE`
 //! select the cases. A single case is printed with its steps.

@@ -1,4 +1,4 @@
-//! One life of a node.
+//! One incarnation of a node, from its start until it stops.
 
 use std::{mem, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The steps of a case.
+//! The steps of a generated test case.
 
 use maelstrom::rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 

@@ -13,7 +13,7 @@ pub(super) struct Violation {
 /// What has happened to one disk. It is backed up, restored and lost with that disk.
 #[derive(Clone, Default)]
 pub(super) struct Past {
-    /// Those that a sender has posted, or a receiver has handled.
+    /// The items that a sender has posted, or that a receiver has handled.
     items: Vec<u64>,
     /// The receiver's latest log line can only have been about items before this one.
     logged_before: u64,
@@ -30,7 +30,7 @@ pub(super) struct Specification {
     was_receiver_set_back: bool,
     /// What `next_item` was when a backup last brought back a queue.
     restored_at: u64,
-    /// The same for a queue with an item that the receiver lacked.
+    /// What `next_item` was when a backup last brought back a queue with an item that the receiver lacked.
     revived_at: u64,
 }
 

@@ -11,7 +11,7 @@ use crate::timely::{protocol::Test, setting::Setting};
 struct Terms {
     of_holder: Duration,
     of_grantor: Duration,
-    /// Otherwise the holder's term begins when the grant arrives.
+    /// Whether the holder's term begins when it sends the request, rather than when the grant arrives.
     counts_from_request: bool,
 }
 

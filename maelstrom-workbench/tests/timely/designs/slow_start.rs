@@ -11,9 +11,9 @@ const ROUND: Duration = Duration::from_secs(1);
 
 /// A search cuts the main phase of some runs to a tenth of this, so the nodes have to settle in 4 s and the recovery.
 const TIME_LIMIT: Duration = Duration::from_secs(40);
-/// It comes after the 10 s in which a new cluster has to recover.
+/// The first gossip round of a node that starts late: after the 10 s in which a new cluster has to recover.
 const LATE_BEGINNING: u32 = 11;
-/// It comes after the time in which a new cluster has to fall silent.
+/// The round at which a node stops gossiping: after the time in which a new cluster has to fall silent.
 const LATE_END: u32 = 4;
 
 #[derive(Debug, Hash)]

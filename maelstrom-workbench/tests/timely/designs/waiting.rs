@@ -10,7 +10,7 @@ use crate::timely::{protocol::Test, setting::Setting};
 /// What a node other than `n0` does with a request.
 #[derive(Clone, Copy, Debug, Hash)]
 enum Follower {
-    /// It waits for `n0` for so long.
+    /// The follower forwards requests to `n0`, with this timeout.
     Forwards(Duration),
     Refuses,
     StaysSilent,
@@ -72,7 +72,7 @@ fn dispensers(follower: Follower) -> Simulation<Dispenser> {
     Simulation::<Dispenser>::model::<Tickets>().nodes(3).config(move |_| follower)
 }
 
-/// It waits for longer than its client, so its errors come late.
+/// Returns a test whose followers have a longer timeout than their clients, so that their errors arrive late.
 pub(super) fn test_of_forwarding(setting: &Setting) -> Box<dyn Test> {
     let follower = Follower::Forwards(Duration::from_secs(7) + setting.margin);
     setting.complete(dispensers(follower), |dispenser, _| dispenser.take())

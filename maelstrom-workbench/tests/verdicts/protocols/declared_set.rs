@@ -26,7 +26,7 @@ struct Options {
     reads_copy: bool,
 }
 
-/// It has no `Hash`, so the model checker compares its `Debug`.
+/// A gossiping set without `Hash`, so that the model checker compares its `Debug` output.
 #[derive(Debug)]
 struct Set {
     options: Options,

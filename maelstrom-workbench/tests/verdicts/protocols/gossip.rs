@@ -59,10 +59,10 @@ const SILENT_WITHIN_AFTER_JOIN: Duration = Duration::from_secs(1);
 enum Mistake {
     SendsOnce,
     IgnoresJoins,
-    /// Its count of the elements includes those that arrive again.
+    /// The node's count of its elements includes duplicates.
     CountsCopies,
     IgnoresConfirmations,
-    /// It ignores confirmations if it has found elements in its storage.
+    /// The node ignores confirmations if it has found elements in its storage.
     RestlessAfterRestart,
 }
 

@@ -1,4 +1,4 @@
-//! Nodes that convert their storage when they are upgraded. That all have done so is true only after the test's upgrades.
+//! Nodes that migrate their storage when they are upgraded. All have migrated only after the test's upgrades.
 
 use maelstrom::{Context, Result};
 use maelstrom_workbench::Simulation;

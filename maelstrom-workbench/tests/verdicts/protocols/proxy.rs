@@ -21,7 +21,7 @@ pub(super) const PLANTED: &[Planted] = &[
     Planted { mistake: "a proxy uses `seq-kv`", draw: |draw| protocol(Mistake::UsesSeqKv, draw) },
 ];
 
-/// It is shorter than the timeout of a client.
+/// The timeout of the proxy's calls, which is shorter than that of a client.
 const CALL_TIMEOUT: Duration = Duration::from_millis(80);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -43,7 +43,7 @@ struct Replica {
     newest: Numbered,
 }
 
-/// It keeps nothing in memory.
+/// A replica that keeps nothing in memory.
 #[derive(Debug, Default, Hash)]
 struct LeanReplica;
 

@@ -1,4 +1,4 @@
-//! A till whose version 1 counts in cents.
+//! A cash register whose version 1 counts in cents.
 
 use maelstrom::{Durable, Result, storage::Storage};
 use maelstrom_workbench::Simulation;

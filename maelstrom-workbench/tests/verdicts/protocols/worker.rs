@@ -11,7 +11,7 @@ use crate::verdicts::{
 
 pub(super) const PLANTED: &[Planted] = &[Planted { mistake: "a worker jams with two jobs", draw: protocol }];
 
-/// It does 50 jobs a second.
+/// The number of jobs done in each tick, which amounts to 50 jobs a second.
 const JOBS_PER_TICK: u64 = 5;
 /// Long enough that a search can pack the same jobs into less time than they take.
 const SECONDS: u64 = 6;

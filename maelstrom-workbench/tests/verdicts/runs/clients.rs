@@ -1,4 +1,4 @@
-//! A client has its own address, and the history has what it saw.
+//! Tests that each client has its own address, and that the history records what it saw.
 
 use std::{collections::BTreeSet, time::Duration};
 

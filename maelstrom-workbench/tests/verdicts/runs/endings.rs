@@ -1,4 +1,4 @@
-//! A run does not end before what it set off has arrived.
+//! Tests that a run does not end before the messages that it caused have arrived.
 
 use std::time::Duration;
 

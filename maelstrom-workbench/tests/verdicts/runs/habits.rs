@@ -1,4 +1,5 @@
-//! What is done for Maelstrom's sake fails no test that Maelstrom could not run, and is named where it fails another.
+//! Tests that behaviour kept for compatibility with Maelstrom fails no test that Maelstrom could not run, and
+//! is reported where it fails another test.
 
 use std::{panic::catch_unwind, time::Duration};
 

@@ -22,7 +22,7 @@ enum Mode {
     Seeds,
     Find,
     Replay,
-    /// It also replays each counterexample as `in_order` does.
+    /// Model checking, which also replays each counterexample as `in_order` does.
     EveryOrder,
 }
 

@@ -33,7 +33,7 @@ pub(crate) enum Lie {
     Detail,
     Field,
     Code,
-    /// It is none: a node may refuse to serve, with data of its own.
+    /// Not a wrong reply: a node may refuse to serve, with data of its own.
     NotLeader,
 }
 

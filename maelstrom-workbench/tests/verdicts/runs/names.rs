@@ -1,4 +1,4 @@
-//! A name that matches nothing is reported, and one that matches is not.
+//! Tests that a name that matches nothing is reported, and that one that matches is not.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

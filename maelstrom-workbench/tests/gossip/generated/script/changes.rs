@@ -152,7 +152,7 @@ pub(super) fn draw_places(case: &Case, random: &mut Stream) -> Vec<Place> {
 fn draw_place(random: &mut Stream, containers: &[Within]) -> Place {
     use self::Leaf::*;
 
-    // Those whose writes replace others get more than their share.
+    // Leaf types whose writes replace earlier ones are listed twice, so that they are drawn more often.
     let leaves = [Set, OrSet, OrSet, Keys, Register, Register, Tags, Max, Counter];
 
     Place { path: array::from_fn(|_| one_of(random, containers)), leaf: one_of(random, &leaves) }

@@ -25,7 +25,7 @@ struct Script<'c> {
     places: Vec<Place>,
     members: Vec<usize>,
     joined: usize,
-    /// Those of all nodes, also of spare ones.
+    /// The version of each node, including the spare nodes.
     versions: Vec<Version>,
     backed_up: BTreeSet<usize>,
     has_stormed: bool,

@@ -1,4 +1,4 @@
-//! A record notices a changed reply or write, and no harmless edit.
+//! Tests that a golden file detects a changed reply or write, and accepts harmless edits.
 
 mod reads;
 mod upkeep;
@@ -15,7 +15,7 @@ use self::versions::{EDIT, Edit, extended, first::Cloakroom, renamed, reordered}
 use super::panic_of;
 use crate::support::captured::visible_warnings;
 
-/// A record of the first version. Later releases have to read it.
+/// A golden file of the first version. Later releases have to read it.
 const RECORD: &str = include_str!("cloakroom.record");
 
 struct File {

@@ -1,4 +1,5 @@
-//! A record notices a read that has lost a condition, and warns of the series that it leaves out.
+//! Tests that a golden file detects a read that has lost a condition, and warns of the call sequences that it
+//! leaves out.
 
 #![allow(clippy::needless_pass_by_value, reason = "these are handlers")]
 

@@ -1,4 +1,5 @@
-//! What happens to a record over time: titles, cuts, removed series, and calls that the node no longer reads.
+//! Tests of maintaining a golden file: titles, cuts, removed call sequences, and calls that the node can no
+//! longer parse.
 
 use std::collections::BTreeSet;
 

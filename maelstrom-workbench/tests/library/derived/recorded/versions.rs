@@ -1,4 +1,4 @@
-//! A service, and the same after some edits.
+//! A service for the tests of golden files, and edited versions of it.
 
 #![allow(clippy::needless_pass_by_value, reason = "these are handlers")]
 
@@ -19,7 +19,7 @@ pub(super) enum Edit {
 }
 
 thread_local! {
-    /// A record is compared on the test's own thread.
+    /// A golden file is compared on the test's own thread.
     pub(super) static EDIT: Cell<Option<Edit>> = const { Cell::new(None) };
 }
 
@@ -75,7 +75,7 @@ pub(super) mod first {
     }
 }
 
-/// Its handlers and its fields have another order.
+/// The service with its handlers and fields in a different order.
 pub(super) mod reordered {
     use super::*;
 
@@ -117,7 +117,7 @@ pub(super) mod reordered {
     }
 }
 
-/// Its types, its event and a field have other names.
+/// The service with its types, its event and one field renamed.
 pub(super) mod renamed {
     use super::*;
 
@@ -159,7 +159,7 @@ pub(super) mod renamed {
     }
 }
 
-/// It has a new index, a new literal and a new handler.
+/// The service with a new index, a new literal and a new handler.
 pub(super) mod extended {
     use super::*;
 

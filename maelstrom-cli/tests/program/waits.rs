@@ -5,7 +5,7 @@ use maelstrom_workbench::history::{History, Operation};
 use test_support::{sandbox, sandbox::Sandbox};
 
 /// A broadcast node in real time that keeps nothing, and ignores `broadcast`.
-const DEAF: &str = r#"#!/bin/sh
+const IGNORES_BROADCASTS: &str = r#"#!/bin/sh
 while read -r line; do
     id=${line##*\"msg_id\":} id=${id%%[,\}]*}
     src=${line#*\"src\":\"} src=${src%%\"*}
@@ -32,7 +32,7 @@ fn duration_ms(history: &History, f: &str) -> u64 {
 #[test]
 fn processes_get_both_waits() {
     let sandbox = sandbox!();
-    sandbox.script(DEAF);
+    sandbox.script(IGNORES_BROADCASTS);
 
     let test = "test -w broadcast --bin node --node-count 1 --time-limit 2 --rate 20 --seed 1";
     let outcome = sandbox.run(&format!("{test} --client-timeout 0.3 --recovery-time 0.5"));

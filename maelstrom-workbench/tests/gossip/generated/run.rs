@@ -13,7 +13,7 @@ use super::{
     failure::{Checked, Failure, Rule},
     observer::Observer,
     receipts::{Receipt, Receipts},
-    step::{CALM, Step},
+    step::{CONVERGENCE_TIME, Step},
     tags,
 };
 
@@ -160,7 +160,7 @@ impl Runner<'_> {
     }
 
     fn await_caught_up(&mut self, node: usize) -> Checked {
-        let end = self.cluster.now + CALM;
+        let end = self.cluster.now + CONVERGENCE_TIME;
 
         while !self.view(node).is_caught_up {
             if !self.handle_event(end)? {
@@ -178,7 +178,7 @@ impl Runner<'_> {
     }
 
     fn settle(&mut self, rule: Rule) -> Checked {
-        self.sleep(CALM)?;
+        self.sleep(CONVERGENCE_TIME)?;
 
         let running = self.cluster.running();
         self.expect_same(rule, "state", |view| view.receipts)?;
@@ -220,7 +220,7 @@ impl Runner<'_> {
 
     fn expect_silence(&mut self) -> Checked {
         let start = self.cluster.now;
-        self.sleep(CALM)?;
+        self.sleep(CONVERGENCE_TIME)?;
 
         let members = self.cluster.running();
         for (link, time) in &self.cluster.network.last_sent {

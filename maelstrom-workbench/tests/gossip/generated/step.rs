@@ -10,7 +10,7 @@ use super::{
 };
 
 /// The time in which every change reaches every member.
-pub(super) const CALM: Duration = Duration::from_secs(30);
+pub(super) const CONVERGENCE_TIME: Duration = Duration::from_secs(30);
 
 /// Nodes are given by their numbers.
 #[derive(Clone, Debug)]
@@ -54,7 +54,8 @@ pub(super) enum Step {
     AwaitCaughtUp(usize),
     /// Requires that all running nodes have a change.
     ExpectChange(Receipt),
-    /// Waits for [`CALM`]. Then the rule is broken unless all running nodes have caught up, and have the same changes.
+    /// Waits for [`CONVERGENCE_TIME`]. Then the rule is broken unless all running nodes have caught up, and
+    /// have the same changes.
     Settle(Rule),
     ExpectSilence,
 }

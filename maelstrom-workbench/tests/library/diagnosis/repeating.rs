@@ -28,7 +28,7 @@ const DOES_NOT_REPEAT: &str = "this run does not repeat: ";
 
 /// What n0 does besides passing each value on, once. A number stands for whatever differs between runs.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Habit {
+enum Behaviour {
     None,
     KeepsValues,
     Stamps(u64),
@@ -51,25 +51,26 @@ struct Counts {
 }
 
 /// The habit of n0, by the number of the run.
-type Habits = Arc<dyn Fn(u64) -> Habit + Send + Sync>;
+type Behaviours = Arc<dyn Fn(u64) -> Behaviour + Send + Sync>;
 
 #[derive(Debug)]
 struct Flaky {
     /// The iteration order of this set affects only the displayed state.
     seen: HashSet<u64>,
-    habit: Habit,
+    habit: Behaviour,
     counts: Arc<Counts>,
 }
 
 #[maelstrom::node]
 impl Flaky {
     #[init]
-    fn new(ctx: &Context<Self>, setup: (Habits, Arc<Counts>)) -> maelstrom::Result<Self> {
+    fn new(ctx: &Context<Self>, setup: (Behaviours, Arc<Counts>)) -> maelstrom::Result<Self> {
         let (habits, counts) = setup;
         let is_first = *ctx.id() == ctx.node_ids()[0];
-        let habit = if is_first { habits(counts.runs.fetch_add(1, Ordering::Relaxed)) } else { Habit::None };
+        let habit =
+            if is_first { habits(counts.runs.fetch_add(1, Ordering::Relaxed)) } else { Behaviour::None };
 
-        if let Habit::StoresAtItsStart(number) = habit {
+        if let Behaviour::StoresAtItsStart(number) = habit {
             ctx.storage().put("born", &number)?;
         }
         Ok(Flaky { seen: HashSet::new(), habit, counts })
@@ -85,16 +86,18 @@ impl Flaky {
         let is_early = ctx.now() < Duration::from_millis(100);
 
         match self.habit {
-            Habit::KeepsValuesAndStampsEarly(at) if is_early => ctx.peers(peers.drain(..)).stamp(at),
-            Habit::KeepsValues | Habit::KeepsValuesAndStampsEarly(_) | Habit::KeepsValuesSince(_) => {
+            Behaviour::KeepsValuesAndStampsEarly(at) if is_early => ctx.peers(peers.drain(..)).stamp(at),
+            Behaviour::KeepsValues
+            | Behaviour::KeepsValuesAndStampsEarly(_)
+            | Behaviour::KeepsValuesSince(_) => {
                 peers.clear();
             }
-            Habit::KeepsValuesAndStamps(at) => ctx.peers(peers.drain(..)).stamp(at),
-            Habit::Stamps(at) => ctx.peer(peers[0]).stamp(at),
-            Habit::Reverses => peers.reverse(),
-            Habit::Stores(number) => ctx.storage().put("last", &number)?,
-            Habit::Waits(ms) => drop(ctx.after(Duration::from_millis(ms), FlakyEvent::Wake)),
-            Habit::Logs(number) => maelstrom::log!(ctx, "{number} at {:p}", &self.seen),
+            Behaviour::KeepsValuesAndStamps(at) => ctx.peers(peers.drain(..)).stamp(at),
+            Behaviour::Stamps(at) => ctx.peer(peers[0]).stamp(at),
+            Behaviour::Reverses => peers.reverse(),
+            Behaviour::Stores(number) => ctx.storage().put("last", &number)?,
+            Behaviour::Waits(ms) => drop(ctx.after(Duration::from_millis(ms), FlakyEvent::Wake)),
+            Behaviour::Logs(number) => maelstrom::log!(ctx, "{number} at {:p}", &self.seen),
             _ => {}
         }
         ctx.peers(peers).gossip(message);
@@ -121,22 +124,22 @@ impl Flaky {
     fn wake(&self) {}
 }
 
-fn counted(habits: impl Fn(u64) -> Habit + Send + Sync + 'static) -> (Simulation<Flaky>, Arc<Counts>) {
-    let setup: (Habits, Arc<Counts>) = (Arc::new(habits), Arc::default());
+fn counted(habits: impl Fn(u64) -> Behaviour + Send + Sync + 'static) -> (Simulation<Flaky>, Arc<Counts>) {
+    let setup: (Behaviours, Arc<Counts>) = (Arc::new(habits), Arc::default());
     let counts = Arc::clone(&setup.1);
 
     let simulation = Simulation::new(Broadcast).config(move |_| setup.clone());
     (simulation.nodes(3).rate(10.0).time_limit(Duration::from_secs(2)), counts)
 }
 
-fn flaky(habits: impl Fn(u64) -> Habit + Send + Sync + 'static) -> Simulation<Flaky> {
+fn flaky(habits: impl Fn(u64) -> Behaviour + Send + Sync + 'static) -> Simulation<Flaky> {
     counted(habits).0
 }
 
 /// Returns a test that fails since a single message is lost, so that it has a turning point.
-fn lossy(habits: impl Fn(u64) -> Habit + Send + Sync + 'static) -> (Simulation<Flaky>, Arc<Counts>, u64) {
+fn lossy(habits: impl Fn(u64) -> Behaviour + Send + Sync + 'static) -> (Simulation<Flaky>, Arc<Counts>, u64) {
     let loss = Nemesis::loss().probability(0.03);
-    let steady = flaky(|_| Habit::None).nemesis(loss);
+    let steady = flaky(|_| Behaviour::None).nemesis(loss);
     let seed = (0..100).find(|seed| steady.run_seed(*seed).verdict() == Verdict::Invalid).unwrap();
 
     let (simulation, counts) = counted(habits);
@@ -213,7 +216,7 @@ fn counter() -> impl Fn() -> u64 + Clone + Send + Sync {
 
 #[test]
 fn a_failure_that_never_recurs_is_stored_without_messages() {
-    let report = flaky(|run| if run == 0 { Habit::KeepsValues } else { Habit::None }).run();
+    let report = flaky(|run| if run == 0 { Behaviour::KeepsValues } else { Behaviour::None }).run();
     let failure = Failure::of(&report);
 
     failure.assert_claims_nothing();
@@ -226,7 +229,7 @@ fn a_failure_that_never_recurs_is_stored_without_messages() {
 
 #[test]
 fn a_report_without_messages_does_not_say_that_none_was_sent() {
-    let run = flaky(|_| Habit::KeepsValues).run_seed(0);
+    let run = flaky(|_| Behaviour::KeepsValues).run_seed(0);
     let data = ReportData::new(&run, RunInfo::new("broadcast"));
 
     assert!(data.headline.starts_with("Value ") && data.headline.ends_with(" was lost"), "{}", data.headline);
@@ -236,7 +239,7 @@ fn a_report_without_messages_does_not_say_that_none_was_sent() {
 #[test]
 fn a_first_run_with_a_journal_is_stored_with_it() {
     for is_search in [false, true] {
-        let simulation = flaky(Habit::KeepsValuesAndStamps).journal();
+        let simulation = flaky(Behaviour::KeepsValuesAndStamps).journal();
         let failure = Failure::of(&if is_search { simulation.find(5) } else { simulation.run() });
 
         failure.assert_claims_nothing();
@@ -247,7 +250,8 @@ fn a_first_run_with_a_journal_is_stored_with_it() {
 
 #[test]
 fn a_rerun_that_fails_in_the_same_way_provides_the_messages() {
-    let fails_now_and_then = |run| if run % 20 == 0 { Habit::KeepsValuesAndStamps(run) } else { Habit::None };
+    let fails_now_and_then =
+        |run| if run % 20 == 0 { Behaviour::KeepsValuesAndStamps(run) } else { Behaviour::None };
     let report = flaky(fails_now_and_then).find(5);
     let failure = Failure::of(&report);
 
@@ -261,7 +265,8 @@ fn a_rerun_that_fails_in_the_same_way_provides_the_messages() {
 fn a_single_rerun_that_differs_withdraws_all_findings() {
     // Among the repetitions, and as the rerun for the report.
     for odd in [1, 8, 9] {
-        let (simulation, ..) = lossy(move |run| if run == odd { Habit::Stamps(7) } else { Habit::None });
+        let (simulation, ..) =
+            lossy(move |run| if run == odd { Behaviour::Stamps(7) } else { Behaviour::None });
         let failure = Failure::of(&simulation.run());
 
         failure.assert_claims_nothing();
@@ -273,27 +278,28 @@ fn a_single_rerun_that_differs_withdraws_all_findings() {
 
 #[test]
 fn a_difference_in_the_last_rerun_of_a_diagnosis_is_noticed() {
-    let (steady, counts, _) = lossy(|_| Habit::None);
+    let (steady, counts, _) = lossy(|_| Behaviour::None);
     Failure::of(&steady.run());
     let last = counts.runs.load(Ordering::Relaxed) - 1;
 
     let (simulation, ..) =
-        lossy(move |run| if run == last { Habit::StoresAtItsStart(0) } else { Habit::None });
+        lossy(move |run| if run == last { Behaviour::StoresAtItsStart(0) } else { Behaviour::None });
     Failure::of(&simulation.run()).assert_claims_nothing();
 }
 
 #[test]
 fn runs_that_differ_only_during_the_search_have_no_turning_point() {
-    let (steady, _, seed) = lossy(|_| Habit::None);
+    let (steady, _, seed) = lossy(|_| Behaviour::None);
     assert!(steady.turning_point(seed).is_some());
 
-    let (simulation, ..) = lossy(|run| if run == 30 { Habit::StoresAtItsStart(0) } else { Habit::None });
+    let (simulation, ..) =
+        lossy(|run| if run == 30 { Behaviour::StoresAtItsStart(0) } else { Behaviour::None });
     assert!(simulation.turning_point(seed).is_none());
 }
 
 #[test]
 fn a_smaller_run_that_does_not_repeat_is_not_shown() {
-    let simulation = || flaky(Habit::KeepsValuesAndStampsEarly);
+    let simulation = || flaky(Behaviour::KeepsValuesAndStampsEarly);
 
     let failure = Failure::of(&simulation().run());
     failure.assert_claims_nothing();
@@ -303,7 +309,7 @@ fn a_smaller_run_that_does_not_repeat_is_not_shown() {
 
 #[test]
 fn log_lines_and_the_order_of_a_state_do_not_count() {
-    let (simulation, _, seed) = lossy(Habit::Logs);
+    let (simulation, _, seed) = lossy(Behaviour::Logs);
     let failure = Failure::of(&simulation.run());
 
     assert!(!failure.said.contains(DOES_NOT_REPEAT), "{}", failure.said);
@@ -315,19 +321,19 @@ fn log_lines_and_the_order_of_a_state_do_not_count() {
 fn a_run_that_repeats_warns_of_the_real_clock_in_a_state() {
     let warning = "the state of n0 has an `Instant` or a `SystemTime` of the system's clock";
 
-    let real = Failure::of(&flaky(|_| Habit::KeepsValuesSince(SystemTime::now())).run());
+    let real = Failure::of(&flaky(|_| Behaviour::KeepsValuesSince(SystemTime::now())).run());
     assert_has(&real.said, &[warning, "the same failure with", "reproduce:"]);
     assert!(
         real.file("results.json").contains(warning) && real.file("shrunk/results.json").contains(warning)
     );
 
-    let fixed = Failure::of(&flaky(|_| Habit::KeepsValuesSince(SystemTime::UNIX_EPOCH)).run());
+    let fixed = Failure::of(&flaky(|_| Behaviour::KeepsValuesSince(SystemTime::UNIX_EPOCH)).run());
     assert!(!fixed.said.contains(warning), "{}", fixed.said);
 }
 
 #[test]
 fn a_rerun_whose_journal_exceeds_the_memory_limit_does_not_differ() {
-    let failure = Failure::of(&flaky(|_| Habit::KeepsValues).memory_limit(5_000).run());
+    let failure = Failure::of(&flaky(|_| Behaviour::KeepsValues).memory_limit(5_000).run());
 
     assert!(!failure.said.contains(DOES_NOT_REPEAT), "{}", failure.said);
     assert!(!failure.file("results.json").contains("memory limit"));
@@ -338,22 +344,22 @@ fn the_step_of_a_node_is_named_with_what_differs() {
     let at_broadcast = "n0 handled `broadcast` from c";
     let remedy = "or use the crate `maelstrom-deterministic`";
 
-    let stamps = difference(flaky(Habit::Stamps));
+    let stamps = difference(flaky(Behaviour::Stamps));
     assert_has(
         &stamps,
         &[at_broadcast, r#"one run: sent to n1: {"type":"stamp","at":1}"#, r#""at":2}"#, remedy],
     );
 
-    let order = difference(flaky(|run| if run % 2 == 0 { Habit::Reverses } else { Habit::None }));
+    let order = difference(flaky(|run| if run % 2 == 0 { Behaviour::Reverses } else { Behaviour::None }));
     assert_has(&order, &["did the same in another order", "one run: sent to n1", "another: sent to n2"]);
 
-    let stores = difference(flaky(Habit::Stores));
+    let stores = difference(flaky(Behaviour::Stores));
     assert_has(&stores, &[at_broadcast, r#"one run: stored ["put","last",1]"#]);
 
-    let waits = difference(flaky(|run| Habit::Waits(run + 1)));
+    let waits = difference(flaky(|run| Behaviour::Waits(run + 1)));
     assert_has(&waits, &[at_broadcast, "one run: had its next timer at "]);
 
-    let start = difference(flaky(Habit::StoresAtItsStart));
+    let start = difference(flaky(Behaviour::StoresAtItsStart));
     assert_has(&start, &["n0 handled `init` from c", r#"another: stored ["put","born",2]"#]);
 }
 
@@ -385,7 +391,7 @@ fn a_load_a_scenario_and_a_property_are_blamed_instead_of_the_node() {
 
 #[test]
 fn a_failure_of_check_determinism_is_stored_with_messages() {
-    let failure = Failure::of(&flaky(Habit::Stamps).check_determinism().run());
+    let failure = Failure::of(&flaky(Behaviour::Stamps).check_determinism().run());
 
     failure.assert_claims_nothing();
     assert_eq!(failure.said.matches(DOES_NOT_REPEAT).count(), 1, "{}", failure.said);
@@ -399,15 +405,15 @@ fn a_passing_test_with_many_runs_warns_and_passes() {
         report.runs()[0].warnings.iter().any(|warning| warning.starts_with(DOES_NOT_REPEAT))
     };
 
-    assert!(warns(flaky(Habit::Stamps).seeds(5..15).run()));
-    assert!(warns(flaky(Habit::Stamps).find(10)));
-    assert!(!warns(flaky(Habit::Stamps).seeds(0..9).run()));
-    assert!(!warns(flaky(Habit::Logs).seeds(0..10).run()));
+    assert!(warns(flaky(Behaviour::Stamps).seeds(5..15).run()));
+    assert!(warns(flaky(Behaviour::Stamps).find(10)));
+    assert!(!warns(flaky(Behaviour::Stamps).seeds(0..9).run()));
+    assert!(!warns(flaky(Behaviour::Logs).seeds(0..10).run()));
 }
 
 #[test]
 fn a_passing_test_repeats_about_a_hundredth_of_its_work() {
-    let (simulation, counts) = counted(|_| Habit::None);
+    let (simulation, counts) = counted(|_| Behaviour::None);
     let report = simulation.nodes(20).rate(500.0).seeds(0..10).run();
 
     let delivered: u64 = report.runs().iter().map(|run| run.servers.received).sum();

@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::support::panics::panic_of;
 
 #[derive(Clone, Copy, Debug)]
-enum Mishap {
+enum ErrorSource {
     Timer,
     Task,
     OneWay,
@@ -24,30 +24,33 @@ enum Mishap {
 }
 
 /// Each with what a failure says of it.
-const MISHAPS: [(Mishap, &str); 10] = [
-    (Mishap::Timer, "error at n0: failed while handling "),
-    (Mishap::Task, "error at n0: a spawned task failed: abort (14): out of luck"),
-    (Mishap::OneWay, "error at n1: failed while handling `note` from n0: malformed-request (12): `note`: "),
-    (Mishap::Request, "error at n1: refused a request from n0: malformed-request (12): `ask`: "),
-    (Mishap::Reply, "error at n0: invalid reply from n1: "),
-    (Mishap::Unsent, "error at n0: could not send a request to n1: "),
-    (Mishap::Dropped, "error at n0: a call was never sent: `ask` "),
-    (Mishap::Abandoned, "error at n0: a call was never sent: `ask` "),
-    (Mishap::Detached, "error at n0: a detached call to lin-kv failed: key-does-not-exist (20)"),
-    (Mishap::Unanswered, "error at n1: a request gets no reply: `note` "),
+const ERROR_SOURCES: [(ErrorSource, &str); 10] = [
+    (ErrorSource::Timer, "error at n0: failed while handling "),
+    (ErrorSource::Task, "error at n0: a spawned task failed: abort (14): out of luck"),
+    (
+        ErrorSource::OneWay,
+        "error at n1: failed while handling `note` from n0: malformed-request (12): `note`: ",
+    ),
+    (ErrorSource::Request, "error at n1: refused a request from n0: malformed-request (12): `ask`: "),
+    (ErrorSource::Reply, "error at n0: invalid reply from n1: "),
+    (ErrorSource::Unsent, "error at n0: could not send a request to n1: "),
+    (ErrorSource::Dropped, "error at n0: a call was never sent: `ask` "),
+    (ErrorSource::Abandoned, "error at n0: a call was never sent: `ask` "),
+    (ErrorSource::Detached, "error at n0: a detached call to lin-kv failed: key-does-not-exist (20)"),
+    (ErrorSource::Unanswered, "error at n1: a request gets no reply: `note` "),
 ];
 
 /// n0 has its mishap after `poke`, and ignores it.
 #[derive(Debug)]
 struct Unlucky {
-    mishap: Mishap,
+    mishap: ErrorSource,
     is_poked: std::cell::Cell<bool>,
 }
 
 #[maelstrom::node]
 impl Unlucky {
     #[init]
-    fn new(mishap: Mishap) -> Self {
+    fn new(mishap: ErrorSource) -> Self {
         Self { mishap, is_poked: false.into() }
     }
 
@@ -56,19 +59,21 @@ impl Unlucky {
         self.is_poked.set(true);
 
         match self.mishap {
-            Mishap::Timer => {}
-            Mishap::Task => ctx.spawn(async |_, _| Err(Error::abort("out of luck"))),
-            Mishap::OneWay => ctx.send("n1", &json!({"type": "note", "number": "one"})),
-            Mishap::Request => drop(ctx.rpc::<serde_json::Value, _>("n1", &json!({"type": "ask"})).await),
-            Mishap::Reply => {
+            ErrorSource::Timer => {}
+            ErrorSource::Task => ctx.spawn(async |_, _| Err(Error::abort("out of luck"))),
+            ErrorSource::OneWay => ctx.send("n1", &json!({"type": "note", "number": "one"})),
+            ErrorSource::Request => {
+                drop(ctx.rpc::<serde_json::Value, _>("n1", &json!({"type": "ask"})).await)
+            }
+            ErrorSource::Reply => {
                 let request = json!({"type": "ask", "pairs": {}});
                 drop(ctx.rpc::<BTreeMap<u64, u64>, _>("n1", &request).await);
             }
-            Mishap::Unsent => drop(ctx.peer("n1").ask(BTreeMap::from([((1, 2), 3)])).await),
-            Mishap::Dropped => drop(ctx.peer("n1").ask(BTreeMap::new())),
-            Mishap::Abandoned => drop(ask_if_allowed(ctx).await),
-            Mishap::Detached => maelstrom::send_detached(ctx.lin_kv().read::<u64>("absent")),
-            Mishap::Unanswered => {
+            ErrorSource::Unsent => drop(ctx.peer("n1").ask(BTreeMap::from([((1, 2), 3)])).await),
+            ErrorSource::Dropped => drop(ctx.peer("n1").ask(BTreeMap::new())),
+            ErrorSource::Abandoned => drop(ask_if_allowed(ctx).await),
+            ErrorSource::Detached => maelstrom::send_detached(ctx.lin_kv().read::<u64>("absent")),
+            ErrorSource::Unanswered => {
                 maelstrom::send_detached(ctx.rpc::<(), _>("n1", &json!({"type": "note", "number": 1})));
             }
         }
@@ -87,7 +92,7 @@ impl Unlucky {
     #[every(1s)]
     fn tick(&self) -> Result<()> {
         match self.mishap {
-            Mishap::Timer if self.is_poked.get() => Err(Error::abort("out of luck")),
+            ErrorSource::Timer if self.is_poked.get() => Err(Error::abort("out of luck")),
             _ => Ok(()),
         }
     }
@@ -100,7 +105,7 @@ async fn ask_if_allowed(ctx: &Context<Unlucky>) -> Result<usize> {
     call.await
 }
 
-fn poked(mishap: Mishap) -> Simulation<Unlucky> {
+fn poked(mishap: ErrorSource) -> Simulation<Unlucky> {
     Simulation::<Unlucky>::without_model()
         .nodes(2)
         .config(move |_| mishap)
@@ -110,7 +115,7 @@ fn poked(mishap: Mishap) -> Simulation<Unlucky> {
 
 #[test]
 fn a_run_that_fails_by_liveness_alone_names_them() {
-    for (mishap, expected) in MISHAPS {
+    for (mishap, expected) in ERROR_SOURCES {
         let printed = panic_of(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
         assert!(printed.contains(expected), "{mishap:?}: {printed}");
     }
@@ -118,7 +123,7 @@ fn a_run_that_fails_by_liveness_alone_names_them() {
 
 #[test]
 fn a_counterexample_and_its_replay_name_them() {
-    for (mishap, expected) in MISHAPS {
+    for (mishap, expected) in ERROR_SOURCES {
         let test = poked(mishap).eventually("never", |_| false);
         let result = test.every_order(Bounds::default().timers(0).kills(0).losses(0).duplicates(0));
         assert!(result.to_string().contains(expected), "{mishap:?}: {result}");
@@ -130,7 +135,7 @@ fn a_counterexample_and_its_replay_name_them() {
 
 #[test]
 fn a_test_that_does_not_reach_a_property_names_them() {
-    let (mishap, expected) = MISHAPS[1];
+    let (mishap, expected) = ERROR_SOURCES[1];
     let test = poked(mishap).sometimes("never", |_| false);
 
     let printed = panic_of(|| test.run().assert_valid());
@@ -142,7 +147,7 @@ fn a_test_that_does_not_reach_a_property_names_them() {
 
 #[test]
 fn a_valid_run_does_not() {
-    for (mishap, _) in MISHAPS {
+    for (mishap, _) in ERROR_SOURCES {
         let run = poked(mishap).eventually("always", |_| true).run_seed(0);
         assert_eq!(run.warnings, [""; 0], "{mishap:?}");
     }
@@ -186,7 +191,7 @@ fn a_valid_run_names_a_reply_that_a_handler_never_gets() {
 
 #[test]
 fn a_valid_search_does_not() {
-    for (mishap, expected) in MISHAPS {
+    for (mishap, expected) in ERROR_SOURCES {
         let result = poked(mishap).every_order(Bounds::default().timers(1).kills(0).losses(0).duplicates(0));
 
         result.assert_valid();

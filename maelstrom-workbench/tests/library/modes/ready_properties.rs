@@ -17,7 +17,7 @@ use maelstrom_workbench::{
 use test_support::time::ms;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Manner {
+enum Behaviour {
     /// The node resends its elements until they are confirmed.
     Right,
     SendsOnce,
@@ -32,7 +32,7 @@ enum Manner {
 
 #[derive(Debug)]
 struct Set {
-    manner: Manner,
+    manner: Behaviour,
     elements: RefCell<BTreeSet<u64>>,
     confirmed: RefCell<BTreeMap<NodeId, usize>>,
     ticks: RefCell<u32>,
@@ -41,7 +41,7 @@ struct Set {
 #[maelstrom::node]
 impl Set {
     #[init]
-    fn new(manner: Manner) -> Self {
+    fn new(manner: Behaviour) -> Self {
         Self {
             manner,
             elements: RefCell::default(),
@@ -68,7 +68,7 @@ impl Set {
         let known = confirmed.entry(ctx.sender().clone()).or_default();
         *known = count.max(*known);
 
-        if self.manner == Manner::Echoes {
+        if self.manner == Behaviour::Echoes {
             ctx.peer(ctx.sender()).merge(&self.elements.borrow());
         }
     }
@@ -76,11 +76,11 @@ impl Set {
     #[every(500ms)]
     async fn resend(&self, ctx: &Context<Self>) {
         let is_due = match self.manner {
-            Manner::SendsOnce | Manner::Echoes => return,
-            Manner::Right => false,
-            Manner::Chatty => true,
-            Manner::SendsAt(tick) => self.ticks.replace_with(|ticks| *ticks + 1) + 1 == tick,
-            Manner::PollsService => ctx.lin_kv().read::<u64>("key").await.is_ok(),
+            Behaviour::SendsOnce | Behaviour::Echoes => return,
+            Behaviour::Right => false,
+            Behaviour::Chatty => true,
+            Behaviour::SendsAt(tick) => self.ticks.replace_with(|ticks| *ticks + 1) + 1 == tick,
+            Behaviour::PollsService => ctx.lin_kv().read::<u64>("key").await.is_ok(),
         };
 
         let (elements, confirmed) = (self.elements.borrow(), self.confirmed.borrow());
@@ -112,11 +112,11 @@ impl Blank {
 }
 
 /// Three nodes, without a workload and so without final reads.
-fn idle(manner: Manner) -> Simulation<Set> {
+fn idle(manner: Behaviour) -> Simulation<Set> {
     Simulation::<Set>::without_model().nodes(3).config(move |_| manner).time_limit(ms(2_000))
 }
 
-fn adding(manner: Manner) -> Simulation<Set> {
+fn adding(manner: Behaviour) -> Simulation<Set> {
     idle(manner).scenario(async |cluster| Ok(cluster.client("n0").add(7).await?))
 }
 
@@ -135,16 +135,16 @@ fn warnings(report: &Report) -> Vec<String> {
 
 #[test]
 fn a_right_node_has_both_without_a_warning() {
-    assert_eq!(warnings(&with_both(adding(Manner::Right)).run()), [""; 0]);
+    assert_eq!(warnings(&with_both(adding(Behaviour::Right)).run()), [""; 0]);
 
-    let result = with_both(adding(Manner::Right)).every_order(Bounds::default().losses(1).timers(1));
+    let result = with_both(adding(Behaviour::Right)).every_order(Bounds::default().losses(1).timers(1));
     assert_eq!(result.verdict(), Verdict::Valid, "{result}");
     assert!(!result.to_string().contains("shows nothing"), "{result}");
 }
 
 #[test]
 fn a_divergence_names_the_nodes_and_what_they_lack() {
-    let cut_off = idle(Manner::SendsOnce).scenario(async |cluster| {
+    let cut_off = idle(Behaviour::SendsOnce).scenario(async |cluster| {
         cluster.partition([&["n2"]]).await;
         for element in 0..20 {
             cluster.client("n0").add(element).await?;
@@ -163,7 +163,7 @@ fn a_divergence_names_the_nodes_and_what_they_lack() {
 
 #[test]
 fn the_model_checker_finds_a_divergence_and_replays_it() {
-    let simulation = with_both(adding(Manner::SendsOnce));
+    let simulation = with_both(adding(Behaviour::SendsOnce));
     let failure = simulation.every_order(Bounds::default().losses(1)).failure.unwrap();
     expect![[r#"
         the liveness property "the replicas converge" does not hold: n2 differs from n0 and n1
@@ -175,7 +175,8 @@ fn the_model_checker_finds_a_divergence_and_replays_it() {
 
 #[test]
 fn traffic_that_goes_on_is_named_shown_and_shrunk() {
-    let report = with_both(adding(Manner::Chatty)).nemesis(Nemesis::loss().interval(ms(100))).journal().run();
+    let report =
+        with_both(adding(Behaviour::Chatty)).nemesis(Nemesis::loss().interval(ms(100))).journal().run();
     expect![[r#"
         the liveness property "traffic stops" does not hold: 120 messages from 5s to 10s after the last operation and fault, 24.0 per second
         types: 60 `merge`, 60 `merged`
@@ -216,7 +217,7 @@ fn traffic_of_one_type_is_counted_by_its_kinds() {
 
 #[test]
 fn the_model_checker_counts_each_message_that_goes_on_and_replays_them() {
-    let simulation = with_both(adding(Manner::Chatty));
+    let simulation = with_both(adding(Behaviour::Chatty));
     let failure = simulation.every_order(Bounds::default()).failure.unwrap();
     expect![[r#"
         the liveness property "traffic stops" does not hold: 120 messages from 5s to 10s after the last operation and fault, 24.0 per second
@@ -231,14 +232,14 @@ fn the_model_checker_counts_each_message_that_goes_on_and_replays_them() {
 fn both_schedulers_hear_the_same() {
     // Timers fire every half second, and the recovery begins within the first. A timed run also waits for the start-up delay.
     for (manner, within, is_heard) in [
-        (Manner::SendsAt(9), 5_000, false),
-        (Manner::SendsAt(12), 5_000, true),
-        (Manner::SendsAt(19), 5_000, true),
-        (Manner::SendsAt(22), 5_000, false),
-        (Manner::SendsAt(22), 12_000, false),
-        (Manner::SendsAt(47), 12_000, true),
-        (Manner::PollsService, 5_000, true),
-        (Manner::Echoes, 5_000, true),
+        (Behaviour::SendsAt(9), 5_000, false),
+        (Behaviour::SendsAt(12), 5_000, true),
+        (Behaviour::SendsAt(19), 5_000, true),
+        (Behaviour::SendsAt(22), 5_000, false),
+        (Behaviour::SendsAt(22), 12_000, false),
+        (Behaviour::SendsAt(47), 12_000, true),
+        (Behaviour::PollsService, 5_000, true),
+        (Behaviour::Echoes, 5_000, true),
     ] {
         let simulation = adding(manner).nodes(2).latency(ms(10)).falls_silent(ms(within));
         let expected = if is_heard { Verdict::Invalid } else { Verdict::Valid };
@@ -250,14 +251,14 @@ fn both_schedulers_hear_the_same() {
 
 #[test]
 fn a_message_that_was_in_flight_may_be_answered() {
-    let simulation = adding(Manner::SendsOnce).latency(ms(3_000)).falls_silent(ms(1_000));
+    let simulation = adding(Behaviour::SendsOnce).latency(ms(3_000)).falls_silent(ms(1_000));
     assert_eq!(warnings(&simulation.run()), [""; 0]);
 }
 
 #[test]
 fn a_node_is_not_to_blame_for_the_time_in_which_its_messages_wait_for_the_cluster() {
     // The message of the first timer waits for 900 ms.
-    let simulation = idle(Manner::SendsAt(1)).nodes(20).scenario(async |cluster| {
+    let simulation = idle(Behaviour::SendsAt(1)).nodes(20).scenario(async |cluster| {
         cluster.kill("n0").await;
         Ok(())
     });
@@ -266,20 +267,20 @@ fn a_node_is_not_to_blame_for_the_time_in_which_its_messages_wait_for_the_cluste
 
 #[test]
 fn a_node_that_has_left_is_not_compared_and_may_be_called() {
-    let simulation = idle(Manner::Right).scenario(async |cluster| {
+    let simulation = idle(Behaviour::Right).scenario(async |cluster| {
         cluster.leave("n2").await;
         Ok(cluster.client("n0").add(7).await?)
     });
     expect![[r#""traffic stops" does not count the messages that go on to n2, which is no member"#]]
         .assert_eq(&warnings(&with_both(simulation).run()).join("\n"));
 
-    let result = with_both(adding(Manner::Right)).every_order(Bounds::default().leaves(1));
+    let result = with_both(adding(Behaviour::Right)).every_order(Bounds::default().leaves(1));
     assert!(result.failure.is_none(), "{result}");
 }
 
 #[test]
 fn what_shows_nothing_passes_with_a_warning() {
-    let tests = [adding(Manner::Right).nodes(1), idle(Manner::Right).scenario(async |_| Ok(()))];
+    let tests = [adding(Behaviour::Right).nodes(1), idle(Behaviour::Right).scenario(async |_| Ok(()))];
     let mut lines = Vec::new();
 
     for simulation in tests.map(with_both) {
@@ -291,7 +292,7 @@ fn what_shows_nothing_passes_with_a_warning() {
         lines.extend(warnings);
     }
 
-    lines.extend(warnings(&with_both(adding(Manner::Right)).recovery_time(ms(6_000)).run()));
+    lines.extend(warnings(&with_both(adding(Behaviour::Right)).recovery_time(ms(6_000)).run()));
     expect![[r#"
         "traffic stops" shows nothing: no node has ever sent a message, except to clients
         "the replicas converge" shows nothing: fewer than two nodes had a replica at the end
@@ -304,12 +305,12 @@ fn what_shows_nothing_passes_with_a_warning() {
 #[test]
 #[should_panic = "`recovery_time` has to be longer"]
 fn a_recovery_that_ends_before_the_silence_is_refused() {
-    with_both(adding(Manner::Right)).recovery_time(ms(5_000)).run();
+    with_both(adding(Behaviour::Right)).recovery_time(ms(5_000)).run();
 }
 
 #[test]
 fn other_roles_are_compared_only_if_the_test_says_how() {
-    let simulation = with_both(adding(Manner::Right).role::<Blank>("blank", 1));
+    let simulation = with_both(adding(Behaviour::Right).role::<Blank>("blank", 1));
     assert_eq!(warnings(&simulation.run()), [""; 0]);
 
     let size = |node: &Set| node.elements.borrow().len();
@@ -324,5 +325,5 @@ fn other_roles_are_compared_only_if_the_test_says_how() {
 #[test]
 #[should_panic = "use `converges_across`"]
 fn replicas_that_an_upgrade_would_hide_are_refused() {
-    with_both(adding(Manner::Right)).upgrade::<Set, Blank>().run();
+    with_both(adding(Behaviour::Right)).upgrade::<Set, Blank>().run();
 }

@@ -6,7 +6,7 @@ use maelstrom::{Context, Handle, NodeId, Result};
 use maelstrom_workbench::{Run, Simulation, checker::Verdict, workload::Broadcast};
 
 #[derive(Clone, Copy, Debug)]
-enum Habit {
+enum Behaviour {
     /// Each value goes round the ring for ever.
     Circles,
     /// Like `Circles`, but with a call to a service before each hop.
@@ -31,7 +31,7 @@ enum Habit {
 
 #[derive(Debug)]
 struct Member {
-    habit: Habit,
+    habit: Behaviour,
     seen: BTreeSet<u64>,
     has_token: bool,
 }
@@ -39,8 +39,8 @@ struct Member {
 #[maelstrom::node]
 impl Member {
     #[init]
-    fn new(ctx: &Context<Self>, habit: Habit) -> Self {
-        if let Habit::PassesTokens(tokens) = habit {
+    fn new(ctx: &Context<Self>, habit: Behaviour) -> Self {
+        if let Behaviour::PassesTokens(tokens) = habit {
             (0..tokens).for_each(|_| ctx.peer(next(ctx)).pass(0));
         }
         Self { habit, seen: BTreeSet::new(), has_token: false }
@@ -55,19 +55,21 @@ impl Member {
         let neighbour = next(ctx);
 
         match node.with(|node| node.habit) {
-            Habit::Circles
-            | Habit::CirclesAfterCall
-            | Habit::CirclesSlowly
-            | Habit::Returns
-            | Habit::Ends => {
+            Behaviour::Circles
+            | Behaviour::CirclesAfterCall
+            | Behaviour::CirclesSlowly
+            | Behaviour::Returns
+            | Behaviour::Ends => {
                 ctx.peer(neighbour).pass(0);
             }
-            Habit::Bounces if message == 0 => ctx.peer("n0").find_owner().await?,
-            Habit::PassesTokensLater if !node.with(|node| std::mem::replace(&mut node.has_token, true)) => {
+            Behaviour::Bounces if message == 0 => ctx.peer("n0").find_owner().await?,
+            Behaviour::PassesTokensLater
+                if !node.with(|node| std::mem::replace(&mut node.has_token, true)) =>
+            {
                 ctx.peer(neighbour).pass(0);
             }
-            Habit::Expires => ctx.peer(neighbour).expire(100_000),
-            Habit::Polls => ctx.peer(neighbour).watch(),
+            Behaviour::Expires => ctx.peer(neighbour).expire(100_000),
+            Behaviour::Polls => ctx.peer(neighbour).watch(),
             _ => {}
         }
         Ok(())
@@ -81,10 +83,10 @@ impl Member {
     #[message]
     async fn pass(node: &Handle<Self>, ctx: &Context<Self>, hops: u64) -> Result<()> {
         match node.with(|node| node.habit) {
-            Habit::CirclesAfterCall => ctx.lin_kv().write("hops", hops).await?,
-            Habit::CirclesSlowly => ctx.sleep(Duration::from_millis(1)).await,
-            Habit::Ends if hops == 3_000 => return Ok(()),
-            Habit::Returns => {
+            Behaviour::CirclesAfterCall => ctx.lin_kv().write("hops", hops).await?,
+            Behaviour::CirclesSlowly => ctx.sleep(Duration::from_millis(1)).await,
+            Behaviour::Ends if hops == 3_000 => return Ok(()),
+            Behaviour::Returns => {
                 ctx.peer(ctx.sender()).pass(hops + 1);
                 return Ok(());
             }
@@ -125,12 +127,12 @@ fn next(ctx: &Context<Member>) -> NodeId {
     ring.nth(1).unwrap().clone()
 }
 
-fn ring(habit: Habit) -> Simulation<Member> {
+fn ring(habit: Behaviour) -> Simulation<Member> {
     Simulation::<Member>::new(Broadcast).config(move |_| habit).nodes(3).diagnosis_time(Duration::ZERO)
 }
 
 /// The latency keeps a chain at a few hundred hops.
-fn short_run(habit: Habit) -> Run {
+fn short_run(habit: Behaviour) -> Run {
     ring(habit).latency(Duration::from_millis(20)).rate(10.0).time_limit(Duration::from_secs(2)).run_seed(0)
 }
 
@@ -142,9 +144,9 @@ fn warnings(run: &Run) -> Vec<String> {
 fn messages_that_circle_get_a_warning_with_their_route() {
     let laps = ["n0 → n1 → n2 → n0", "n1 → n2 → n0 → n1", "n2 → n0 → n1 → n2"];
     let cases = [
-        (Habit::Circles, "pass", &laps[..]),
-        (Habit::CirclesAfterCall, "pass", &laps),
-        (Habit::Bounces, "find_owner", &["n0 → n1 → n0", "n1 → n0 → n1"]),
+        (Behaviour::Circles, "pass", &laps[..]),
+        (Behaviour::CirclesAfterCall, "pass", &laps),
+        (Behaviour::Bounces, "find_owner", &["n0 → n1 → n0", "n1 → n0 → n1"]),
     ];
 
     for (habit, kind, routes) in cases {
@@ -161,9 +163,13 @@ fn messages_that_circle_get_a_warning_with_their_route() {
 
 #[test]
 fn tokens_pauses_countdowns_and_loops_of_calls_get_none() {
-    for habit in
-        [Habit::PassesTokens(1), Habit::PassesTokens(10), Habit::CirclesSlowly, Habit::Expires, Habit::Polls]
-    {
+    for habit in [
+        Behaviour::PassesTokens(1),
+        Behaviour::PassesTokens(10),
+        Behaviour::CirclesSlowly,
+        Behaviour::Expires,
+        Behaviour::Polls,
+    ] {
         let run = short_run(habit);
         assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()), "{habit:?}");
     }
@@ -171,7 +177,7 @@ fn tokens_pauses_countdowns_and_loops_of_calls_get_none() {
 
 #[test]
 fn tokens_that_the_first_of_many_operations_start_get_none() {
-    let test = ring(Habit::PassesTokensLater).latency(Duration::from_millis(20)).rate(100.0);
+    let test = ring(Behaviour::PassesTokensLater).latency(Duration::from_millis(20)).rate(100.0);
     let run = test.time_limit(Duration::from_secs(2)).run_seed(0);
 
     assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()));
@@ -179,7 +185,7 @@ fn tokens_that_the_first_of_many_operations_start_get_none() {
 
 #[test]
 fn chains_that_pile_up_end_a_run_that_could_not_finish() {
-    for habit in [Habit::Circles, Habit::Returns] {
+    for habit in [Behaviour::Circles, Behaviour::Returns] {
         let run = ring(habit).rate(1000.0).time_limit(Duration::from_secs(60)).run_seed(0);
         let text = run.explanations().join("\n");
 
@@ -191,7 +197,7 @@ fn chains_that_pile_up_end_a_run_that_could_not_finish() {
 
 #[test]
 fn a_high_rate_is_no_excuse_for_chains_that_pile_up() {
-    let test = ring(Habit::Returns).latency(Duration::from_millis(20)).rate(200.0);
+    let test = ring(Behaviour::Returns).latency(Duration::from_millis(20)).rate(200.0);
     let run = test.time_limit(Duration::from_secs(2)).recovery_time(Duration::from_secs(3)).run_seed(0);
 
     assert_eq!((run.verdict(), warnings(&run).len()), (Verdict::Valid, 1));
@@ -199,7 +205,7 @@ fn a_high_rate_is_no_excuse_for_chains_that_pile_up() {
 
 #[test]
 fn jobs_of_thousands_of_hops_pass() {
-    let run = ring(Habit::Ends).rate(20.0).time_limit(Duration::from_secs(6)).run_seed(0);
+    let run = ring(Behaviour::Ends).rate(20.0).time_limit(Duration::from_secs(6)).run_seed(0);
 
     assert_eq!((run.verdict(), warnings(&run)), (Verdict::Valid, Vec::new()));
 }
@@ -207,7 +213,7 @@ fn jobs_of_thousands_of_hops_pass() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_run_that_stays_within_its_limit_finishes_whatever_its_chains_do() {
-    let test = ring(Habit::Circles).rate(20.0).time_limit(Duration::from_secs(18));
+    let test = ring(Behaviour::Circles).rate(20.0).time_limit(Duration::from_secs(18));
     let run = test.recovery_time(Duration::from_secs(1)).run_seed(0);
 
     assert!(run.servers.sent > 1_000_000, "{}", run.servers.sent);
@@ -217,8 +223,8 @@ fn deep_a_run_that_stays_within_its_limit_finishes_whatever_its_chains_do() {
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_as_many_hops_pass_with_tokens_or_with_a_higher_limit() {
-    let tokens = ring(Habit::PassesTokens(10));
-    let allowed = ring(Habit::Circles).message_limit(1_000_000_000);
+    let tokens = ring(Behaviour::PassesTokens(10));
+    let allowed = ring(Behaviour::Circles).message_limit(1_000_000_000);
 
     for test in [tokens, allowed] {
         assert_eq!(test.rate(10.0).time_limit(Duration::from_secs(10)).run_seed(0).verdict(), Verdict::Valid);

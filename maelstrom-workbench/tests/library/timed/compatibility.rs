@@ -102,7 +102,7 @@ impl New {
 
 /// What n1 does once it is upgraded, while n0 is not.
 #[derive(Clone, Copy)]
-enum Deed {
+enum Action {
     Tell,
     Probe,
     RelyOn,
@@ -111,21 +111,21 @@ enum Deed {
 }
 
 /// Returns a run in which n1 does this twice.
-fn run(deed: Deed, value: Value) -> Run {
+fn run(action: Action, value: Value) -> Run {
     let simulation = Simulation::<Old>::without_model().nodes(2).upgrade::<Old, New>();
     let simulation = simulation.scenario(async move |cluster| {
         let new = cluster.client_as::<New>("n1");
         for _ in 0..2 {
             cluster.upgrade("n1").await;
-            match deed {
-                Deed::Tell => new.tell(value.clone()).await?,
-                Deed::Probe => new.probe(value.clone()).await?,
-                Deed::RelyOn => drop(new.rely_on(value.clone()).await),
-                Deed::Reply => {
+            match action {
+                Action::Tell => new.tell(value.clone()).await?,
+                Action::Probe => new.probe(value.clone()).await?,
+                Action::RelyOn => drop(new.rely_on(value.clone()).await),
+                Action::Reply => {
                     new.store("reply", value.clone()).await?;
                     cluster.client("n0").ask("n1".into()).await?;
                 }
-                Deed::StoreAndDowngrade(key) => new.store(key, value.clone()).await?,
+                Action::StoreAndDowngrade(key) => new.store(key, value.clone()).await?,
             }
             cluster.downgrade("n1").await;
         }
@@ -161,7 +161,7 @@ fn a_one_way_message_is_named_once_with_the_path_of_its_field() {
         gossip(json!({"term": 1, "command": {"Put": "a"}})),
     ];
 
-    let found: String = bodies.map(|body| findings(&run(Deed::Tell, body))).concat();
+    let found: String = bodies.map(|body| findings(&run(Action::Tell, body))).concat();
     expect![[r#"
         problem: n0 (Old) can't read the message `hint` from n1 (New): it has no handler for this type
         problem: n0 (Old) can't read the message `gossip` from n1 (New): the field `entries` is missing
@@ -175,7 +175,7 @@ fn a_one_way_message_is_named_once_with_the_path_of_its_field() {
 
 #[test]
 fn a_problem_makes_the_run_invalid_and_says_what_to_do() {
-    let run = run(Deed::Tell, json!({"type": "gossip"}));
+    let run = run(Action::Tell, json!({"type": "gossip"}));
 
     assert_eq!(run.verdict(), Verdict::Invalid);
     assert!(run.problems[0].text.contains("`#[field(default)]`"), "{:?}", run.problems);
@@ -186,23 +186,23 @@ fn a_request_with_bad_fields_is_a_problem_though_its_sender_ignores_the_error() 
     let body = json!({"type": "append", "entries": entries(&json!({"term": -1}))});
     expect![[r#"
         problem: n0 (Old) can't read the request `append` from n1 (New): the field `entries[1].term`: invalid value: integer `-1`, expected u64
-    "#]].assert_eq(&findings(&run(Deed::Probe, body)));
+    "#]].assert_eq(&findings(&run(Action::Probe, body)));
 }
 
 #[test]
 fn a_handlers_own_error_is_no_problem() {
-    assert_eq!(findings(&run(Deed::RelyOn, json!({"type": "append", "entries": []}))), "");
+    assert_eq!(findings(&run(Action::RelyOn, json!({"type": "append", "entries": []}))), "");
 }
 
 #[test]
 fn a_request_of_an_unknown_type_is_a_problem_only_if_a_client_gets_the_error() {
-    assert_eq!(findings(&run(Deed::Probe, json!({"type": "features"}))), "");
+    assert_eq!(findings(&run(Action::Probe, json!({"type": "features"}))), "");
     expect![[r#"
         problem: n0 (Old) can't read the request `features` from n1 (New): it has no handler for this type, and the sender passed that error on to a client
-    "#]].assert_eq(&findings(&run(Deed::RelyOn, json!({"type": "features"}))));
+    "#]].assert_eq(&findings(&run(Action::RelyOn, json!({"type": "features"}))));
 
     // The client's own request is forwarded.
-    assert_eq!(findings(&run(Deed::RelyOn, json!({"type": "rely_on"}))), "");
+    assert_eq!(findings(&run(Action::RelyOn, json!({"type": "rely_on"}))), "");
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn a_reply_or_an_error_is_named_though_its_receiver_ignores_it() {
         json!({"type": "error", "code": 14, "detail": {"Busy": {"retry_ms": 1}}}),
     ];
 
-    let found: String = replies.map(|reply| findings(&run(Deed::Reply, reply))).concat();
+    let found: String = replies.map(|reply| findings(&run(Action::Reply, reply))).concat();
     expect![[r#"
         problem: n0 (Old) can't read the reply `state` from n1 (New): it expects `status_ok`
         problem: n0 (Old) can't read the reply `status_ok` from n1 (New): the field `last` is missing
@@ -226,8 +226,8 @@ fn a_reply_or_an_error_is_named_though_its_receiver_ignores_it() {
 
 #[test]
 fn a_stored_value_is_a_problem_if_it_is_needed_and_a_warning_if_it_is_ignored() {
-    let needed = run(Deed::StoreAndDowngrade("needed"), entries(&json!({"term": 1})));
-    let ignored = run(Deed::StoreAndDowngrade("cache"), json!({"term": "1"}));
+    let needed = run(Action::StoreAndDowngrade("needed"), entries(&json!({"term": 1})));
+    let ignored = run(Action::StoreAndDowngrade("cache"), json!({"term": "1"}));
 
     expect![[r#"
         problem: n1 (Old) can't read the stored value "needed" after running as New: the field `[1].command` is missing
@@ -241,11 +241,11 @@ fn a_stored_value_is_a_problem_if_it_is_needed_and_a_warning_if_it_is_ignored() 
 
 #[test]
 fn a_stored_value_that_is_then_read_as_another_type_is_not_reported() {
-    assert_eq!(findings(&run(Deed::StoreAndDowngrade("log"), json!("text"))), "");
+    assert_eq!(findings(&run(Action::StoreAndDowngrade("log"), json!("text"))), "");
     expect![[r#"
         problem: n1 (Old) can't read entry 0 of its stored log after running as New: invalid type: integer `7`, expected a string
         problem: n1 replied to its `init` with {"code":13,"in_reply_to":1,"msg_id":1,"text":"reading entry 0 of the stored log: JSON error: invalid type: integer `7`, expected a string at line 1 column 1","type":"error"}, expected an `init_ok`
-    "#]].assert_eq(&findings(&run(Deed::StoreAndDowngrade("log"), json!(7))));
+    "#]].assert_eq(&findings(&run(Action::StoreAndDowngrade("log"), json!(7))));
 }
 
 #[test]

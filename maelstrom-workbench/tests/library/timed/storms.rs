@@ -10,7 +10,7 @@ use test_support::time::secs;
 const BURST: u64 = 430_000;
 
 #[derive(Clone, Copy, Debug)]
-enum Habit {
+enum Behaviour {
     ForwardsAll,
     CallsAll,
     ForwardsAfterReply,
@@ -29,30 +29,30 @@ enum Habit {
 
 #[derive(Debug)]
 struct Gossiper {
-    habit: Habit,
+    habit: Behaviour,
     seen: BTreeSet<u64>,
 }
 
 #[maelstrom::node]
 impl Gossiper {
     #[init]
-    fn new(habit: Habit) -> Self {
+    fn new(habit: Behaviour) -> Self {
         Self { habit, seen: BTreeSet::new() }
     }
 
     #[rpc]
     fn begin(&mut self, ctx: &Context<Self>) {
         match self.habit {
-            Habit::ForwardsOnce => (0..BURST / 12).for_each(|value| self.rumor(ctx, value)),
-            Habit::ForwardsUntilExpiry => (0..7).for_each(|_| self.rumor(ctx, 8)),
-            Habit::RepeatsOneMessage | Habit::RelaysEqualMessages => {
+            Behaviour::ForwardsOnce => (0..BURST / 12).for_each(|value| self.rumor(ctx, value)),
+            Behaviour::ForwardsUntilExpiry => (0..7).for_each(|_| self.rumor(ctx, 8)),
+            Behaviour::RepeatsOneMessage | Behaviour::RelaysEqualMessages => {
                 (0..BURST).for_each(|_| ctx.peer("n1").rumor(0));
             }
-            Habit::RalliesDuringBurst => {
+            Behaviour::RalliesDuringBurst => {
                 (0..BURST).for_each(|value| ctx.peer("n2").rumor(value));
                 (0..200).for_each(|_| ctx.peer("n1").ball());
             }
-            Habit::RalliesDuringRelay => {
+            Behaviour::RalliesDuringRelay => {
                 (0..BURST).for_each(|_| ctx.peer("n1").rumor(0));
                 (0..200).for_each(|_| ctx.peer("n3").ball());
             }
@@ -65,16 +65,16 @@ impl Gossiper {
         let others = ctx.peers(ctx.others());
 
         match self.habit {
-            Habit::ForwardsAll => others.rumor(value),
-            Habit::CallsAll => ctx.others().for_each(|node| call(ctx, node, value)),
-            Habit::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
-            Habit::CountsHops => others.rumor(value + 1),
-            Habit::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
-            Habit::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
-            Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n1" => {
+            Behaviour::ForwardsAll => others.rumor(value),
+            Behaviour::CallsAll => ctx.others().for_each(|node| call(ctx, node, value)),
+            Behaviour::ForwardsAfterReply => ctx.peer(ctx.others().next().unwrap()).heard(value),
+            Behaviour::CountsHops => others.rumor(value + 1),
+            Behaviour::ForwardsOnce if self.seen.insert(value) => others.rumor(value),
+            Behaviour::ForwardsUntilExpiry if value > 0 => others.rumor(value - 1),
+            Behaviour::RelaysEqualMessages | Behaviour::RalliesDuringRelay if ctx.id() == "n1" => {
                 ctx.peer("n2").rumor(value);
             }
-            Habit::RelaysEqualMessages | Habit::RalliesDuringRelay if ctx.id() == "n2" => {
+            Behaviour::RelaysEqualMessages | Behaviour::RalliesDuringRelay if ctx.id() == "n2" => {
                 ctx.peers(["n3", "n4"]).rumor(value);
             }
             _ => {}
@@ -111,7 +111,7 @@ fn call(ctx: &Context<Gossiper>, node: &NodeId, value: u64) {
     maelstrom::send_detached(ctx.peer(node).tell(value));
 }
 
-fn explanations(habit: Habit) -> (Verdict, String) {
+fn explanations(habit: Behaviour) -> (Verdict, String) {
     let run = Simulation::<Gossiper>::without_model()
         .config(move |_| habit)
         .nodes(5)
@@ -130,10 +130,10 @@ fn explanations(habit: Habit) -> (Verdict, String) {
 #[test]
 fn a_message_that_multiplies_is_named() {
     let cases = [
-        (Habit::ForwardsAll, &["rumor"][..]),
-        (Habit::CountsHops, &["rumor"]),
-        (Habit::CallsAll, &["tell"]),
-        (Habit::ForwardsAfterReply, &["rumor", "heard"]),
+        (Behaviour::ForwardsAll, &["rumor"][..]),
+        (Behaviour::CountsHops, &["rumor"]),
+        (Behaviour::CallsAll, &["tell"]),
+        (Behaviour::ForwardsAfterReply, &["rumor", "heard"]),
     ];
 
     for (habit, kinds) in cases {
@@ -154,12 +154,12 @@ fn a_message_that_multiplies_is_named() {
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_much_traffic_that_ends_is_no_storm() {
     for habit in [
-        Habit::ForwardsOnce,
-        Habit::ForwardsUntilExpiry,
-        Habit::RepeatsOneMessage,
-        Habit::RelaysEqualMessages,
-        Habit::RalliesDuringBurst,
-        Habit::RalliesDuringRelay,
+        Behaviour::ForwardsOnce,
+        Behaviour::ForwardsUntilExpiry,
+        Behaviour::RepeatsOneMessage,
+        Behaviour::RelaysEqualMessages,
+        Behaviour::RalliesDuringBurst,
+        Behaviour::RalliesDuringRelay,
     ] {
         assert_eq!(explanations(habit), (Verdict::Valid, String::new()), "{habit:?}");
     }

@@ -16,7 +16,7 @@ pub(super) const PLANTED: &[Planted] =
     &[Planted { mistake: "nobody follows a leader that leaves", draw: protocol }];
 
 const TICK: Duration = Duration::from_millis(200);
-const TICKS_OF_PATIENCE: u8 = 3;
+const ELECTION_TIMEOUT_TICKS: u8 = 3;
 
 #[derive(Debug, Hash)]
 struct Candidate {
@@ -37,8 +37,8 @@ impl Candidate {
 
     #[event]
     fn tick(&mut self, ctx: &Context<Self>) {
-        self.silent_ticks = (self.silent_ticks + 1).min(TICKS_OF_PATIENCE);
-        self.is_leader |= self.silent_ticks == TICKS_OF_PATIENCE;
+        self.silent_ticks = (self.silent_ticks + 1).min(ELECTION_TIMEOUT_TICKS);
+        self.is_leader |= self.silent_ticks == ELECTION_TIMEOUT_TICKS;
 
         if self.is_leader {
             ctx.peers(ctx.others().filter(|other| *other > ctx.id())).beat();

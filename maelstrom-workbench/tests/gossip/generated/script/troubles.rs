@@ -10,7 +10,7 @@ use super::{
         change::Version,
         failure::Rule,
         network::Link,
-        step::{CALM, Step},
+        step::{CONVERGENCE_TIME, Step},
     },
     Script,
 };
@@ -182,7 +182,7 @@ impl Script<'_> {
 
             let writer = self.member();
             let receipt = self.mark(writer);
-            self.steps.push(Step::Sleep(if is_quick { FRESH } else { CALM }));
+            self.steps.push(Step::Sleep(if is_quick { FRESH } else { CONVERGENCE_TIME }));
             self.steps.push(Step::ExpectChange(receipt));
         }
 

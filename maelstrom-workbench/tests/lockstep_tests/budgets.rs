@@ -5,7 +5,7 @@ use std::{path::Path, process::Stdio, time::Duration};
 use maelstrom::driver_api::own_time::{WorkTime, thread_cpu_time};
 use maelstrom_workbench::{checker::Options, cluster::ClusterOptions, lockstep, workload::Echo};
 
-/// Only Linux provides this measurement.
+/// Only Linux reports the CPU time of a running program.
 pub(crate) fn the_cpu_time_of_a_program_counts_for_the_budgets_of_its_host() {
     let script =
         "n=0; while [ $n -lt 20000 ]; do n=$((n + 1)); done; while read -r line; do echo 'ready -'; done";

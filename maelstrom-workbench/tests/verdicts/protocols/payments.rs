@@ -18,7 +18,7 @@ pub(super) const PLANTED: &[Planted] = &[
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Mistake {
     SendsPlainly,
-    /// The node sends its payments again at a restart, as if its queue did not survive a kill.
+    /// The node sends its payment again at a restart, as if its queue did not survive a kill.
     RepeatsAtRestart,
 }
 

@@ -176,7 +176,7 @@ fn build(jobs: &[Job]) -> Result<(), Box<dyn Error>> {
         .args(jobs.iter().flat_map(|job| ["--bin", &job.case.0]))
         .arg("--manifest-path")
         .arg(manifest)
-        // Its progress bar would overwrite the results.
+        // Cargo's progress bar would overwrite the results.
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

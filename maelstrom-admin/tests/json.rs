@@ -1,4 +1,5 @@
-//! The JSON of the protocol. Members, hosts and operators of different releases exchange it, so no text here may change.
+//! Tests of the JSON encoding of the admin protocol. Members, hosts and operators of different releases exchange it, so no
+//! text here may change.
 
 #![allow(clippy::unwrap_used)]
 

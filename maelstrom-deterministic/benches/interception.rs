@@ -8,7 +8,7 @@ use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_workbench::{Simulation, workload::Echo};
 use test_support::measure::full_or_tiny;
 
-/// It does next to nothing, so the ratio is the worst case.
+/// A node that does almost no work, so the measured ratio is the worst case.
 #[derive(Default)]
 struct EchoNode;
 

@@ -1,4 +1,4 @@
-//! What the project's design fixes. A change that needs one of these tests removed changes the design.
+//! Tests that pin the project's design decisions. A change that needs one of these tests removed changes the design.
 //!
 //! Unique ids, broadcast, gossip and topologies are pinned by the tests of the examples `2-unique-ids`,
 //! `3a-single-node-broadcast` and `hardened/broadcast`.

@@ -122,7 +122,7 @@ impl Greeter for Counter {
     }
 }
 
-/// Its `#[init]` returns what the test sends.
+/// A node whose `#[init]` returns the result that the test sends it.
 struct Gated;
 
 #[maelstrom::node]

@@ -156,7 +156,7 @@ fn an_endless_line_is_skipped() {
     session.node.write("");
     session.assert_serves();
 
-    // Also at the end of the input.
+    // An endless line is also skipped at the end of the input.
     session.write_endlessly("").unwrap();
     let stderr = session.finish(0);
     assert_eq!(stderr.matches("ignored a line").count(), 2, "{stderr}");
@@ -289,7 +289,7 @@ impl Data {
     /// Returns the error with which the node ends, with `FILE` for the path.
     fn error(&self) -> String {
         let mut session = Session::start(&mut self.node());
-        // It may end before it reads.
+        // The node may exit before it reads its input.
         let _ = writeln!(session.node.child.stdin.as_mut().unwrap(), "{INIT}");
         session.finish(1).replace(self.path.to_str().unwrap(), "FILE")
     }

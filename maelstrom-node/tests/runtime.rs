@@ -1,4 +1,4 @@
-//! The smaller areas of the runtime. One program, to link once.
+//! Tests of the smaller areas of the runtime. One program, to link once.
 
 #![allow(clippy::unwrap_used)]
 

@@ -68,7 +68,7 @@ fn main() {
         logs_are_written_before_a_handler_returns,
     ];
 
-    // It needs datagrams of 64 KiB, and macOS allows 2 KiB.
+    // This test needs datagrams of 64 KiB, and macOS allows 2 KiB.
     let of_linux = test_support::trials![there_is_at_most_one_write_per_read];
     trials.extend(of_linux.into_iter().map(|trial| trial.with_ignored_flag(!cfg!(target_os = "linux"))));
     test_support::run(trials);

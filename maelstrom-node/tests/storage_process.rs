@@ -181,7 +181,7 @@ fn look(node: &mut Running) -> Value {
 /// Returns the output on stdout and stderr of a node that exits by itself, with status 1.
 fn failure(command: &mut Command) -> (String, String) {
     let mut child = command.spawn().unwrap();
-    // It may exit before it reads the input.
+    // The node may exit before it reads its input.
     let _ = writeln!(child.stdin.as_mut().unwrap(), "{INIT}");
     assert_eq!(wait(&mut child).code(), Some(1));
     let (mut stdout, mut stderr) = (String::new(), String::new());
@@ -468,7 +468,7 @@ fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {
     node.line();
     let mut answered = 0;
     for number in 1..=1000 {
-        // It may have exited already.
+        // The node may have exited already.
         let _ = writeln!(node.child.stdin.as_ref().unwrap(), "{}", add(number));
         match node.lines.recv() {
             Ok(line) => assert_eq!(body(&line)["number"], number),

@@ -1,4 +1,4 @@
-//! What a user's crate has. `.ci/windows` type-checks it for Windows.
+//! Code that uses the libraries as a user's crate does. `.ci/windows` type-checks it for Windows.
 
 use maelstrom::testing::TestNode;
 use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};

@@ -1,4 +1,4 @@
-//! What users and contributors wait for: the CPU time of builds from a fresh clone, relative to a baseline in the same run.
+//! Benchmarks the CPU time of builds from a fresh clone, relative to a baseline in the same run.
 //!
 //! `cargo bench -p examples --bench clean_build [-- PART… --commit HEAD --baseline COMMIT --rounds 1]`
 //!

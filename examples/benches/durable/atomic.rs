@@ -1,4 +1,4 @@
-//! What `atomic`, waiters and durable timers add to a request that changes two entries.
+//! Measures the overhead of `atomic`, waiters and durable timers on a request that changes two entries.
 
 use std::time::Duration;
 

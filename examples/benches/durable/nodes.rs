@@ -1,4 +1,4 @@
-//! The same node twice. Both write the same records.
+//! Two implementations of one node, with durable fields and with handwritten storage. Both write the same records.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! How long `every_order` takes to find known bugs, how short its orders are, and that it finds nothing in the correct Raft.
+//! Benchmarks bounded model checking: the time that `every_order` takes to find known bugs, and the length of its
+//! counterexamples. Also checks that the correct Raft passes.
 //!
 //! `cargo bench -p examples --bench every_order`, with `-- --seeds 50` for more seeds, `-- --walks 1000` for fewer walks
 

@@ -1,4 +1,4 @@
-//! How much faster `find` finds planted bugs than plain seeds, and that it finds none in the same nodes without them.
+//! Benchmarks how much faster `find` finds planted bugs than plain seeds do, and checks that the same nodes pass without the bugs.
 //!
 //! `cargo bench --bench find`, with `-- --tries 50` for more exact figures, `-- --only NAME` for some of the bugs,
 //! `-- --plain-ms 500` to give up sooner on plain seeds, and `-- --turning-points` to look for those, too.

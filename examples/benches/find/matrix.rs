@@ -1,4 +1,4 @@
-//! What each strategy adds. Runs are independent, so the cost of any round follows from those of its strategies.
+//! Measures what each search strategy contributes. Runs are independent, so the cost of any round follows from those of its strategies.
 
 use std::{collections::BTreeSet, time::Duration};
 

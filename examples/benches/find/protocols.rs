@@ -1,4 +1,4 @@
-//! Protocols that are none of Maelstrom's, with a bug each, which `wrong` switches on; and their models.
+//! Protocols outside Maelstrom's workloads, and their models. Each has a bug, which `wrong` switches on.
 
 use std::{
     cell::{Cell, RefCell},

@@ -1,4 +1,4 @@
-//! What faults cost with the default options: cut links, restarts, changes of members, and partitions.
+//! Measures the cost of faults with the default options: cut links, restarts, membership changes and partitions.
 
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 

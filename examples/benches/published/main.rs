@@ -1,4 +1,4 @@
-//! How soon `explore` finds the bugs of six published designs. It prints the figures of `docs/case-studies.md`.
+//! Benchmarks how soon `explore` finds the bugs of six published designs. It prints the figures of `docs/case-studies.md`.
 //!
 //! `cargo bench -p examples --bench published [-- [DESIGN…] [--seeds 10] [--seconds 60]]`
 //!

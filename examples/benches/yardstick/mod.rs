@@ -1,4 +1,4 @@
-//! The yardstick: nodes written by hand with serde's derives, each for exactly one workload.
+//! The baseline for benchmarks: nodes written by hand with serde's derives, each for exactly one workload.
 //!
 //! It is frozen, because it is the baseline for the generated nodes over all releases: no optimisations, no new
 //! features, only changes that keep it compiling.

@@ -8,7 +8,7 @@ use maelstrom::Error;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Users, articles and comments share one series, in which a greater id is newer.
+/// Users, articles and comments share one sequence of ids, in which a greater id is newer.
 pub type Id = u64;
 
 /// A user, as only they see themselves.

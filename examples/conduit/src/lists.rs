@@ -30,7 +30,7 @@ impl Conduit {
             return Page { articles: Vec::new(), articles_count: 0 };
         };
 
-        // It begins with the index that is likely to have the fewest articles.
+        // Start from the index that is likely to yield the fewest articles.
         let mut ids: Vec<Id> = match (favorited, author, &filter.tag) {
             (Some(user), ..) => self.favorites.by(fan).get(&user).map(|(id, _)| *id).collect(),
             (_, Some(author), _) => self.articles.by(Article::author).get(&author).copied().collect(),

@@ -1,4 +1,4 @@
-//! Who follows whom.
+//! User profiles, and which users follow each other.
 
 use maelstrom::index::Indexed;
 

@@ -1,4 +1,4 @@
-//! The derived tests, and a test of replies, which those can't judge.
+//! The derived tests of Conduit, and a test of the contents of replies, which derived tests can't check.
 
 use conduit::{
     Conduit,

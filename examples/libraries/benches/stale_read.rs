@@ -1,4 +1,4 @@
-//! How long a search takes for the stale read in `raft` 0.7.0, and how far it is shrunk.
+//! Benchmarks the search for the stale read in `raft` 0.7.0, and how far the failing run shrinks.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! Node names as the libraries want them: numbers from 1.
+//! Maps node names to the ids that the libraries use: numbers from 1.
 //!
 //! The number follows from the name alone, so that nodes agree on it whenever they have joined.
 

@@ -337,7 +337,7 @@ mod tests {
             .scenario(async |cluster| Ok(cluster.client("n1").broadcast(2).await?))
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2));
 
-        // It reads its clock, so each recovery is expensive. All of these at once would take half a minute.
+        // The node reads its clock, so each recovery is expensive to check. All these faults at once would take half a minute.
         let lossy = Bounds::default().losses(1).duplicates(1);
         for bounds in [lossy.timers(2), lossy.timers(1).kills(1), Bounds::default().timers(2).kills(1)] {
             test.every_order(bounds).assert_valid();

@@ -34,7 +34,7 @@ pub(crate) struct Broadcast {
 
 #[maelstrom::node]
 impl Broadcast {
-    /// It returns nothing, so the reply is only `broadcast_ok`.
+    /// Adds a value. The handler returns nothing, so the reply is a bare `broadcast_ok`.
     #[rpc]
     fn broadcast(&mut self, message: u64) {
         self.seen.insert(message);

@@ -155,7 +155,7 @@ mod tests {
         assert!(node.sent().is_empty());
     }
 
-    /// Also a node that had counted nothing before its crash asks the others.
+    /// A restarted node asks the others for their counts, even if it had counted nothing before its crash.
     #[test]
     fn a_restarted_node_without_adds_requests_the_others() {
         let mut node = node();

@@ -19,9 +19,9 @@ pub const OPENING_BALANCE: i64 = 100;
 /// The name of a transfer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TransferId {
-    /// Its coordinator.
+    /// The node that coordinates the transfer.
     pub coordinator: NodeId,
-    /// Its number there.
+    /// The sequence number of the transfer at its coordinator.
     pub number: u64,
 }
 

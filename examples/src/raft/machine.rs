@@ -79,7 +79,7 @@ pub(super) fn answer<S: StateMachine, R: Rules>(
     command: &S::Command,
 ) -> Result<S::Answer> {
     catch_unwind(AssertUnwindSafe(|| machine.apply(command))).unwrap_or_else(|panic| {
-        // It is still a bug, which the runtime has to log, and which has to fail a test.
+        // The panic is still a bug. Raise it again in a task, so that the runtime logs it and a test fails.
         ctx.spawn(async move |_, _| -> Result<()> { resume_unwind(panic) });
 
         Err(Error::crash("the state machine panicked, and the command may have taken effect in part"))

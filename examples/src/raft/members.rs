@@ -1,4 +1,4 @@
-//! The members that a node's data belongs to.
+//! Checks that a node's stored data belongs to the current set of members.
 //!
 //! A majority of other members need not overlap with the one that has committed an entry, so its leader could erase that entry (§6).
 
@@ -8,7 +8,7 @@ use maelstrom::{Error, NodeId, Result, storage::Storage};
 
 use super::state::VOTE;
 
-/// Their key in the storage.
+/// The storage key of the list of members.
 const MEMBERS: &str = "members";
 
 /// Fails if the stored data belongs to other members. Their order does not matter.

@@ -31,7 +31,7 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
             return Ok((self.state.term, false, prev_log_index + 1));
         }
 
-        // Also a candidate follows the leader of its term (§5.2).
+        // Even a candidate becomes a follower of the leader of its term (§5.2).
         self.state.role = Role::Follower { leader: Some(ctx.sender().clone()) };
         self.reset_election_timer(ctx);
 

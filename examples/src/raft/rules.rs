@@ -1,4 +1,4 @@
-//! Rules that are easy to get wrong.
+//! The rules of Raft that are easy to get wrong.
 
 use super::Term;
 

@@ -10,8 +10,8 @@ use super::Request;
 const MAX_COMMAND_BYTES: usize = 4 << 20;
 /// The maximum size of the entries in one message, unless it is a single entry.
 const MAX_BATCH_BYTES: usize = 512 << 10;
-/// The same without exception, for a follower that has not replied lately. Heartbeats repeat its entries, which must not
-/// flood the network while it is down, nor pile up while it is slow.
+/// The strict maximum size of the entries in one message to a follower that has not replied lately. Heartbeats repeat these
+/// entries, which must not flood the network while the follower is down, nor pile up while it is slow.
 const MAX_PROBE_BYTES: usize = 64 << 10;
 /// The maximum number of entries in one message.
 const MAX_ENTRIES: usize = 1_000;

@@ -162,7 +162,7 @@ fn candidates_and_leaders_yield_to_a_later_term_and_candidates_to_a_leader() {
     node.answer(&appends[0], deposed);
     assert!(!leads(&node));
     assert_eq!(node.storage().part("raft").get::<(Term, Option<NodeId>)>("vote").unwrap(), Some((99, None)));
-    // It starts another election later.
+    // The node starts another election later.
     assert_eq!(start_election(&mut node)[0].body.payload["term"], 100);
 }
 
@@ -183,7 +183,7 @@ fn every_follower_gets_the_leaders_log() {
             exchanges += 1;
         }
         assert_eq!((log(&node), next_index), (leader.clone(), leader.len() + 1), "{has:?}");
-        // It skips a whole term at a time.
+        // The leader skips back a whole term at a time.
         assert!(exchanges <= 3, "{exchanges} for {has:?}");
     }
 }

@@ -124,7 +124,7 @@ pub(crate) fn the_tours_end_as_their_texts_say(driver: &Driver) {
     browser.go(&format!("{address}&seed=1&steps=30")).unwrap();
     wait_for_steps(&browser, 30);
 
-    // The same as a tour of twelve steps.
+    // Following the guided tour, in twelve steps, gives the same verdict.
     browser.go(&address).unwrap();
     assert_eq!((follow_tour(&browser), &*text_of(&browser, "#verdict")), (12, "✕ invalid"));
     assert!(text_of(&browser, "#by-hand p").contains("There is no x"));

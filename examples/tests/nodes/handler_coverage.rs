@@ -1,4 +1,4 @@
-//! A program in lock step tells a search which of its handlers have not run.
+//! Tests that a program in lock step reports to a search which of its handlers have not run.
 
 use std::{
     process::{Command, Stdio},

@@ -13,7 +13,7 @@ use maelstrom::{
 use serde_json::{Value, json};
 
 const MIB: usize = 1 << 20;
-/// The largest command, and room for its envelope.
+/// The size of the largest command, plus space for its envelope.
 const MAX_MESSAGE: usize = 4 * MIB + 1024;
 const IDS: [&str; 3] = ["n0", "n1", "n2"];
 const TICK: Duration = Duration::from_millis(10);

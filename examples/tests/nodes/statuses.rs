@@ -1,4 +1,4 @@
-//! A program in lock step tells its node's status, but only if it is asked to.
+//! Tests that a program in lock step reports its node's status, but only on request.
 
 use std::{
     process::{Command, Stdio},

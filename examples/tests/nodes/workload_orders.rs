@@ -1,4 +1,4 @@
-//! Maelstrom's workloads in every order of events, with nodes in this process and with programs.
+//! Bounded model checking of Maelstrom's workloads, with nodes in this process and with programs.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -240,7 +240,7 @@ fn program(path: &str, nodes: &[&str], workload: impl Workload + Send + Sync + '
 #[test]
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_program_has_the_same_states_as_its_node() {
-    // It starts many processes, which takes a busy machine longer than the default minute.
+    // The search starts many processes, which takes a busy machine longer than the default minute.
     let bounds = Bounds::default().operations(1).timers(1).kills(1).time(Duration::from_secs(600));
     let of_program = program(env!("CARGO_BIN_EXE_lin-kv"), &["n0"], LinKv).every_order(bounds).unwrap();
     let of_node = Simulation::<KvNode<Paper>>::new(LinKv).nodes(1).every_order(bounds);

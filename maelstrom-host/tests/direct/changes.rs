@@ -174,7 +174,7 @@ async fn a_list_that_omits_a_voter_is_refused_until_that_voter_is_removed() {
         service.copy("n2", "n2");
         n2.until_logged("still vote (n3)").await;
 
-        // The same files are right once n3 has left.
+        // The files that were just refused are accepted once n3 has left.
         service.shell.run("-o operator remove-member n3").await;
         for host in [&n1, &n2] {
             host.until_logged("the new files in").await;
@@ -276,7 +276,7 @@ async fn a_second_host_with_one_folder_stops_and_does_no_harm() {
                 .await;
         }
 
-        // It might not reach the first one.
+        // A second host of n2 might not reach the first one, so its peers refuse it too.
         assert_says(&service.connect("n2", "lines").await.unwrap_err(), "another host runs n2");
         service.until_healthy().await;
     };

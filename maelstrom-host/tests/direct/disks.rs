@@ -1,4 +1,4 @@
-//! What `status` and the metrics say of a node's disk.
+//! Tests of what `status` and the metrics report about a node's disk.
 
 use std::{cell::Cell, fs, time::Duration};
 
@@ -15,7 +15,7 @@ trials![
     a_failing_compaction_shows_until_one_succeeds
 ];
 
-/// They are so small that a member's file is mostly syntax.
+/// The number of rows. Each row is so small that a member's file is mostly syntax.
 const ROWS: u64 = 10_000;
 
 async fn figure(service: &Service, name: &str) -> u64 {

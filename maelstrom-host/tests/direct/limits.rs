@@ -1,4 +1,4 @@
-//! Whatever one caller sends, or fails to send or read, is bounded and disturbs no other.
+//! Tests of resource limits: whatever one caller sends, or fails to send or read, it disturbs no other caller.
 
 use std::{
     io,
@@ -125,7 +125,7 @@ async fn surplus_connections_keep_no_other_holder_out() {
             }
         }
 
-        // On a busy machine, a connection may have fallen silent and made room for another.
+        // On a busy machine, a connection may have gone idle and freed its slot for another.
         let question = if purpose == "requests" { DISCOVERY } else { STATUS_POLL };
         let answers = join_all(accepted.iter_mut().map(|wire| wire.ask(question, "", ""))).await;
         let served = answers.iter().flatten().count();
@@ -166,7 +166,7 @@ async fn unfinished_requests_and_unread_replies_share_one_limit() {
     let (service, host) = Service::with_one_host(2, "witness").await;
     let mut bystander = service.connect("client", "requests").await.unwrap();
 
-    // Their pings count as more of the request, so none is silent.
+    // These connections' pings count as further bytes of the unfinished request, so none of them looks idle.
     let request = frame(REQUEST, 0, "any", &vec![0; 8 << 20]);
     let mut open = Vec::new();
 

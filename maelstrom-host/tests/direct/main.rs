@@ -1,5 +1,5 @@
-//! What only the direct transport needs, with the real program on loopback. `tests/hosts` covers what both transports
-//! share. With the variable `TEST_NODE`, this program is a node.
+//! Tests that are specific to the direct transport, with the real program on loopback. `tests/hosts` covers what both
+//! transports share. With the variable `TEST_NODE`, this program is a node.
 
 #![allow(clippy::unwrap_used)]
 
@@ -44,7 +44,7 @@ fn main() -> maelstrom::Result<()> {
     let maximum = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
 
-    // They mostly wait.
+    // The tests mostly wait, so run several at once.
     let mut arguments = Arguments::from_args();
     arguments.test_threads.get_or_insert(4);
 

@@ -117,7 +117,8 @@ pub(crate) fn run(name: &str) -> Result<()> {
     }
 }
 
-/// It has no guard of its own, and logs the `note` of each message. As `talker` it claims to be replicated, and as `witness` not.
+/// Runs a handwritten node that has no guard of its own, and logs the `note` of each message. As `talker` the node claims to
+/// be replicated, and as `witness` it does not.
 fn run_by_hand(is_replicated: bool) -> Result<()> {
     let mut gathered = Vec::new();
 
@@ -139,7 +140,7 @@ fn run_by_hand(is_replicated: bool) -> Result<()> {
                 send(json!({"type": "init_ok", "in_reply_to": 1, REPLICATED: is_replicated}).to_string());
             }
             Some("text") => send(text(serde_json::from_value(body["bytes"].clone())?)),
-            // It answers `count` such requests at once.
+            // The node collects `count` of these requests, and then answers them all at once.
             Some("gather") => {
                 gathered.push(sender.clone());
 

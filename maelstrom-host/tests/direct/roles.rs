@@ -1,4 +1,4 @@
-//! Each role is refused what is not its own.
+//! Tests of authorisation: each role is refused the operations of other roles.
 
 use std::fs;
 

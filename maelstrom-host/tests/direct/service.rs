@@ -13,7 +13,7 @@ use crate::{
 
 pub(crate) struct Service {
     pub(crate) shell: Shell,
-    /// Those of n1, n2 and so on.
+    /// The ports of n1, n2 and so on.
     pub(crate) ports: Vec<u16>,
 }
 

@@ -1,4 +1,4 @@
-//! One machine without `setup`, and the ways in which a host ends.
+//! Tests of a single machine without `setup`, and of the ways in which a host exits.
 
 use std::{fs, net::TcpListener};
 

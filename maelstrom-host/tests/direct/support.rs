@@ -1,4 +1,4 @@
-//! Commands, hosts, ports and HTTP.
+//! Test helpers for commands, hosts, ports and HTTP.
 
 use std::{
     env, fs,
@@ -24,7 +24,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 /// The working directory of a test's commands.
 pub(crate) struct Shell(TempDir);
 
-/// It is killed when dropped.
+/// A host process, which is killed when this value is dropped.
 pub(crate) struct Host {
     child: Child,
     log: NamedTempFile,

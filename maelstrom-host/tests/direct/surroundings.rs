@@ -1,4 +1,4 @@
-//! What a host owes to a supervisor, a container and the reader of its log.
+//! Tests of how a host behaves towards a supervisor, a container and the reader of its log.
 
 use std::{
     env,

@@ -1,4 +1,4 @@
-//! The protocol, written a second time. So it can break any rule, and it pins the format.
+//! A second, independent implementation of the wire protocol. So it can break any rule, and it pins the format.
 
 #![allow(deprecated, reason = "the short builders of rustls are enough with one provider")]
 

@@ -1,4 +1,4 @@
-//! Each stretch of an `async` handler is a transaction.
+//! Tests that each section of an `async` handler between two awaits is a transaction.
 
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! What the model checker sees of waiters and durable timers.
+//! Tests of how waiters and durable timers enter the model checker's state fingerprints.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A node behaves like its twin, which never gets the requests that fail.
+//! A differential test: a node behaves like a second copy that never gets the requests that fail.
 
 use std::{mem, time::Duration};
 

@@ -1,4 +1,4 @@
-//! A request that has reached no node is no effect.
+//! Tests that a request which has reached no node does not count as a side effect.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `until` and `until_entry`.
+//! Tests of `until` and `until_entry`.
 
 use std::{cell::Cell, collections::BTreeMap, rc::Rc};
 
@@ -19,7 +19,7 @@ pub(crate) struct Queues {
 
 #[maelstrom::node(atomic, durable(jobs, others), volatile(tests))]
 impl Queues {
-    /// As an `async` handler, it needs room beside the waiters.
+    /// This handler is `async`, so it needs free capacity beside the waiting handlers.
     #[rpc]
     async fn add(node: &Handle<Self>, queue: u8, count: u32, fails: bool) -> Result<()> {
         node.until(SECOND, |_| true).await;

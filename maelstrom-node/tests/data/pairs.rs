@@ -1,4 +1,4 @@
-//! Maps whose keys no JSON object can have: `Pairs` carries them, and without it every error names it.
+//! Tests of maps whose keys can't be JSON object keys: `Pairs` encodes them, and without it every error suggests it.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

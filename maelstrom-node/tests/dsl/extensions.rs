@@ -1,4 +1,4 @@
-//! What becomes of stored data when the layout of parts changes.
+//! Tests of what happens to stored data when the layout of parts changes.
 
 use std::time::Duration;
 

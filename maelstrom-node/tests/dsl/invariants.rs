@@ -186,7 +186,7 @@ fn a_nested_part_is_checked_whoever_changes_it() {
     }
 }
 
-/// Its handlers share it.
+/// A generic node whose handlers take `&self`, and change it through a `Cell`.
 #[derive(Clone, Default)]
 struct Shared<T> {
     value: Cell<i64>,

@@ -1,4 +1,4 @@
-//! What handlers and generated clients promise each other.
+//! Tests of the contract between handlers and generated clients.
 
 mod attributes;
 mod calls_to_many;

@@ -79,7 +79,7 @@ mod jobs {
     }
 }
 
-// It has no events, so `MemberEvent` is the name that it imports.
+// This module has no events, so `MemberEvent` refers to the type that it imports.
 mod vote {
     use super::{Context, Member, MemberEvent, SOON};
 

@@ -227,7 +227,7 @@ enum Limit {
 
 const LIMIT: Duration = Duration::from_millis(200);
 
-/// Its call shares a step with a sleep, another call and a `within`, which all end after `other_ms`.
+/// A node that starts a call in the same step as a sleep, another call and a `within`, which all end after `other_ms`.
 #[derive(Default)]
 struct Busy {
     limit: Limit,

@@ -1,4 +1,4 @@
-//! `peers_only`: which messages each mark closes, and to whom.
+//! Tests of `peers_only`: which messages each use of it restricts, and which senders it refuses.
 
 use std::{cell::Cell, collections::BTreeSet};
 

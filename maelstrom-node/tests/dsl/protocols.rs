@@ -180,7 +180,7 @@ fn its_methods_are_ordinary_methods() {
     assert_eq!(store.get("1".into()).unwrap(), 2);
 }
 
-/// It knows only the protocols.
+/// A node that knows only the protocols, and not the nodes that implement them.
 #[derive(Default)]
 struct Caller;
 

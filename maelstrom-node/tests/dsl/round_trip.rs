@@ -1,4 +1,4 @@
-//! A value arrives equal, or not at all.
+//! Round-trip tests: a value either arrives unchanged, or does not arrive.
 #![allow(clippy::option_option, clippy::zero_sized_map_values, reason = "odd shapes are the subject")]
 
 use std::{collections::BTreeMap, marker::PhantomData};

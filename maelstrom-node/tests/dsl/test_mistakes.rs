@@ -1,4 +1,4 @@
-//! A `TestNode` panics at the line of the test.
+//! Tests that a misused `TestNode` panics with the location of the calling test.
 
 use std::{
     cell::RefCell,

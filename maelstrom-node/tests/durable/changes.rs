@@ -48,7 +48,7 @@ impl Change {
     pub(crate) fn draw(rng: &mut ChaCha8Rng) -> Self {
         // Most ways remove something.
         let way = if rng.random_bool(0.4) { 0 } else { rng.random_range(0..Self::WAYS) };
-        // Their order as text is another.
+        // These numbers sort differently as text than as numbers.
         let key = Key { number: rng.random_range(7..13), spelling: rng.random() };
 
         Self { way, is_second: rng.random(), key, value: rng.random_range(0..4) }

@@ -1,4 +1,5 @@
-//! An old version runs on the records of a newer one, writes only what it changes, and erases no member. `CASES` sets the number of cases.
+//! Tests that an old version runs on the records of a newer one, writes only what it changes, and erases no field. `CASES`
+//! sets the number of cases.
 
 use std::{
     collections::{BTreeMap, HashSet},

@@ -95,7 +95,7 @@ program!(AbandonsForVersion { total }, version = 1);
 program!(AbandonsForField { total, motto },);
 program!(ReadsBanner { total }, version = 1, convert(1 = add_banner));
 
-/// Leaves the former field in the storage, which is allowed because it has been read.
+/// Leaves the removed field in the storage, which is allowed because it has been read.
 fn add_banner(storage: Storage<'_>) -> Result<()> {
     let [total, banner] = ["total", "banner"].map(|name| storage.get::<u64>(name).unwrap().unwrap());
     storage.put("total", &(total + banner + 7))

@@ -41,7 +41,7 @@ fn letters(_: &u8, text: &String) -> Vec<u8> {
     text.bytes().collect()
 }
 
-/// It has the signature of `letters`.
+/// An index function with the same signature as `letters`.
 fn residue(key: &u8, _: &String) -> Vec<u8> {
     vec![key % 3]
 }

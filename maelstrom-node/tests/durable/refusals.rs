@@ -1,4 +1,4 @@
-//! What can't be tracked or stored is never acknowledged.
+//! Tests that a change which can't be tracked or stored is never acknowledged.
 
 use std::{cell::RefCell, mem, time::Duration};
 

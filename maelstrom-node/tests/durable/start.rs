@@ -1,4 +1,4 @@
-//! What fields write, and what they make of the data that they find.
+//! Tests of what durable fields write, and how they load the stored data.
 
 use std::{collections::BTreeMap, num::NonZeroUsize, time::Duration};
 

@@ -132,7 +132,7 @@ fn completed_calls_leak_nothing() {
     }
     assert_eq!((waiting(&node), node.deadline()), (0, None));
     assert_eq!(counts(&node), "tasks: 0, calls: 0, sleepers: 0");
-    // They were completed in the order of the replies.
+    // The calls completed in the order of their replies.
     assert!(node.state().answered.borrow().iter().copied().eq((0..10_000).rev()));
 }
 

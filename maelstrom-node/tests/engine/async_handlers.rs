@@ -608,7 +608,7 @@ fn shutdown_may_be_async() {
     node.answer_error(&read, &Error::key_does_not_exist("term"));
     let error = node.shutdown().unwrap_err();
     assert_eq!(error.code(), ErrorCode::Timeout);
-    // It must not wait for a reply, because none can arrive.
+    // The shutdown must not wait for a reply, because none can arrive.
     assert_eq!(error.text(), "`#[shutdown]` did not return within 1s");
     assert!(node.state().ended.get());
     assert_eq!(node.now(), ms(1_000));

@@ -1,4 +1,4 @@
-//! A node without the macro.
+//! Tests of a node that is written without the macro.
 
 include!("../../docs/by_hand.rs");
 

@@ -53,7 +53,7 @@ impl Annex {
     }
 }
 
-/// Its handlers count their runs in the storage.
+/// A node whose handlers count their runs in the storage.
 #[derive(Default)]
 struct Shop {
     annex: Part<Annex>,

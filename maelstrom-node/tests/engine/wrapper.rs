@@ -1,4 +1,4 @@
-//! What the runtime does for a node that runs another.
+//! Tests of the runtime's support for a node that wraps another node.
 
 use std::{cell::RefCell, rc::Rc, time::Duration};
 

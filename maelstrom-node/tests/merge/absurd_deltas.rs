@@ -1,4 +1,4 @@
-//! Deltas that are well-formed but that no replica would make cause no panic, and break no law.
+//! Tests that well-formed deltas which no replica would produce cause no panic, and break no CRDT law.
 
 use std::fmt::Debug;
 

@@ -10,7 +10,7 @@ use rand::{RngExt, rngs::ChaCha8Rng};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-/// Such as `/1/tags/2`.
+/// The path to a nested value, such as `/1/tags/2`.
 pub(crate) type Path = String;
 
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -1,4 +1,4 @@
-//! A write fails if it would erase a member that its program does not know.
+//! Tests that a write fails if it would erase a field that its program does not know.
 
 use std::{
     collections::BTreeMap,
@@ -89,7 +89,7 @@ impl Converter {
     }
 }
 
-/// The newer program knows any member.
+/// The newer program accepts any field.
 struct Pair {
     old: TestNode<Holder<Parcel>>,
     new: TestNode<Holder<Value>>,
@@ -142,7 +142,7 @@ fn refusal(member: &str) -> String {
     )
 }
 
-/// Returns what a newer program may write, each with the member that a `Parcel` lacks.
+/// Returns what a newer program may write, each with the field that a `Parcel` lacks.
 fn values() -> [(Value, Option<&'static str>); 10] {
     [
         (json!({"weight": 1.5, "owner": "ann"}), Some("owner")),
@@ -235,7 +235,7 @@ fn only_a_conversion_may_erase() {
     older.apply(&pair.new.writes());
     assert_eq!(start::<Converter>(&mut older), "init_ok");
 
-    // Such a delta under the program's own version.
+    // The start is refused if such a delta was stored under the program's own version, where no migration runs.
     let mut current = Snapshot::default();
     start::<Converter>(&mut current);
     pair.write_new(0, 0, json!({"owner": "bob"}));

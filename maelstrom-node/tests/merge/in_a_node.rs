@@ -1,4 +1,4 @@
-//! The methods that `Gossip` has for each ready type.
+//! Tests of the methods that `Gossip` has for each built-in CRDT.
 
 use std::collections::{BTreeMap, BTreeSet};
 

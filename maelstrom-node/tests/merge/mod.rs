@@ -1,4 +1,4 @@
-//! The mergeable types, their derive, and the check of their laws.
+//! Tests of the CRDTs, their derive macro, and the check of their laws.
 
 mod absurd_deltas;
 mod add_wins;

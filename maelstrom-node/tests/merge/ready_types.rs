@@ -1,4 +1,4 @@
-//! Each ready type obeys the laws, and does what its documentation says.
+//! Tests that each built-in CRDT obeys the laws, and does what its documentation says.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},

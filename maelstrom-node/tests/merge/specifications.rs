@@ -1,4 +1,4 @@
-//! The types against plain specifications, which keep every operation and what its replica had seen.
+//! Compares the CRDTs with simple specifications, which keep every operation and what its replica had seen.
 //!
 //! A history delivers single operations in any order, or a whole state, and restarts replicas. After each step, the value of a replica has
 //! to be the one that the specification gives for the operations that this replica knows.

@@ -1,4 +1,4 @@
-//! `check_laws` finds a mistake against each law, and needs few deltas to show it.
+//! Tests that `check_laws` finds a violation of each law, and needs few deltas to show it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -77,7 +77,7 @@ impl Bare {
     async fn close(&self) {}
 }
 
-/// The same node with its handlers enabled.
+/// A copy of the node above, with its handlers enabled.
 struct Full;
 
 #[maelstrom::node]

@@ -147,7 +147,7 @@ impl Bare {
     fn other(&mut self, message: &RawMessage<'_>) {}
 }
 
-/// The same node with its handlers enabled.
+/// A copy of the node above, with its handlers enabled.
 struct Full;
 
 #[maelstrom::node]

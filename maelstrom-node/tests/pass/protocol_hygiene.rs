@@ -8,7 +8,7 @@ use ::maelstrom as renamed;
 
 macro_rules! declare {
     ($protocol:ident, $node:ident, $method:ident($($parameter:ident),*)) => {
-        /// Its names are those of `Node`, of keywords and of local variables.
+        /// A protocol whose names collide with those of `Node`, with keywords and with local variables.
         #[renamed::protocol(crate = renamed)]
         pub(crate) trait $protocol {
             #[rpc(reply(returned))]

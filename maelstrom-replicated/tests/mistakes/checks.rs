@@ -1,4 +1,4 @@
-//! Scripts that lead a cluster to where a rule matters, and say what its clients see there.
+//! Scripts that drive a cluster into a state where a replication rule matters, and report what its clients observe.
 //!
 //! A script panics if it does not get there, so a panic is never taken for a symptom.
 
@@ -124,7 +124,7 @@ pub(crate) fn a_copy_of_a_request_does_not_run_in_the_next_instance() -> Result<
     rig.in_flight.push_back(packet.clone());
     assert_eq!(rig.pay(follower, 0), 1);
 
-    // The same member begins another instance, which has seen no packet.
+    // Make the same member begin another instance, which has seen no packet.
     rig.call(leader, json!({"type": "misbehave", "way": "nan"}));
     assert!(rig.failures.pop().unwrap().contains("NaN"));
     rig.run(500);

@@ -1,4 +1,4 @@
-//! Each rule of replication is needed: a copy of the crate that breaks it shows clients a symptom of its own.
+//! Mutation tests of the replication rules: a copy of the crate that breaks one rule shows clients a specific symptom.
 
 #![allow(clippy::unwrap_used)]
 

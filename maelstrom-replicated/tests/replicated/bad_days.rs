@@ -1,5 +1,6 @@
-//! Generated bad days: slowness, kills, isolation, old and lost disks, and changes of the members. No write is lost, and once the
-//! faults of a round have ended, the cluster serves and becomes whole, although it stays slow and under load.
+//! Randomised tests with combined faults: slowness, kills, isolation, old and lost disks, and membership changes. No write
+//! is lost, and once the faults of a round have ended, the cluster serves and recovers fully, although it stays slow and
+//! under load.
 
 use std::collections::BTreeMap;
 

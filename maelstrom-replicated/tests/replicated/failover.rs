@@ -1,4 +1,4 @@
-//! A failover is a kill and a restart.
+//! Tests that a failover looks to the service like a kill and a restart.
 
 use std::time::Duration;
 
@@ -145,7 +145,7 @@ fn a_copy_of_a_forwarded_request_runs_in_no_instance() {
     rig.in_flight.push_back(packet.clone());
     assert_eq!(rig.pay(follower, 0), 1);
 
-    // The same member begins another instance.
+    // Make the same member begin another instance.
     rig.call(leader, json!({"type": "misbehave", "way": "nan"}));
     rig.failures.clear();
     rig.run(500);

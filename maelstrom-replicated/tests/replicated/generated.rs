@@ -70,7 +70,7 @@ impl<C: Config, const VERSION: u8> Counters<C, VERSION> {
 type Old = Replicated<Counters<Limits, 0>>;
 type New = Replicated<Counters<Limits, 1>>;
 
-/// Those after which a majority always returns.
+/// Returns the transient faults, after which a majority always becomes available again.
 fn passing_faults() -> [Nemesis; 9] {
     [
         Nemesis::partitions(),

@@ -1,4 +1,4 @@
-//! The leadership goes to a member that is better suited, however slow that is, and otherwise stays.
+//! Tests that leadership moves to a better suited member, however slow that is, and otherwise stays where it is.
 
 use maelstrom::rand::{RngExt, SeedableRng, rngs::ChaCha8Rng};
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Role};

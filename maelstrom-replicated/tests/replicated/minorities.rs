@@ -1,4 +1,4 @@
-//! A sound, connected majority serves while the other members stay faulty in generated ways.
+//! Tests that a healthy, connected majority serves while the other members have lasting, randomly generated faults.
 
 use maelstrom::rand::{
     RngExt, SeedableRng,
@@ -27,7 +27,7 @@ enum Fault {
     CutLinks,
     OneLink,
     SlowDisk,
-    /// It slows down in steps that cause no election.
+    /// The disk slows down gradually, in steps that cause no election.
     FailingDisk,
     FailingNetwork,
     BrokenBuild,

@@ -41,7 +41,7 @@ pub(crate) struct Rig {
     pub(crate) deployment: Value,
     /// The copies that members have kept before a migration.
     pub(crate) copies: Vec<(&'static str, Snapshot)>,
-    /// The members that have no room for a copy.
+    /// The members that have no free disk space for a copy.
     pub(crate) full_disks: Vec<&'static str>,
     next_id: u64,
 }

@@ -85,7 +85,7 @@ fn a_version_that_cannot_read_the_data_says_so_at_once_and_lets_others_lead() {
     assert!(std::mem::take(&mut rig.failures).len() < 50, "the others have not tried without a pause");
 }
 
-/// Its `#[init]` takes the total out of the storage, and it fails only after the slices of its map.
+/// A version whose `#[init]` removes the total from the storage, and whose start fails only after its map has loaded in slices.
 struct Spoilt {
     notes: DurableMap<u64, String>,
     sum: Durable<f64>,

@@ -1,4 +1,4 @@
-//! The data is converted once, and only when no older member can lead any more.
+//! Tests that the data is migrated once, and only when no older member can become leader any more.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ impl Euros {
     }
 }
 
-/// A second conversion would multiply the total again. Two totals can't be converted.
+/// A second migration would multiply the total again. Two totals can't be migrated.
 #[derive(Debug, Default)]
 struct Cents {
     total: Durable<u64>,

@@ -1,4 +1,4 @@
-//! What a witness has told a starting member protects a write for good, and keeps no sound majority from serving.
+//! Tests that a witness's report to a starting member protects a write permanently, and never blocks a healthy majority.
 
 use maelstrom::rand::{
     RngExt, SeedableRng,

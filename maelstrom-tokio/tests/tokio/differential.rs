@@ -1,5 +1,5 @@
-//! Generated programs see the same in plain tokio, in a handler and in a task. What they see follows from the order of their
-//! events, so the speed of the machine does not matter.
+//! Differential tests: generated programs observe the same in plain tokio, in a handler and in a task. What they see follows
+//! from the order of their events, so the speed of the machine does not matter.
 
 use std::{
     future::poll_fn,

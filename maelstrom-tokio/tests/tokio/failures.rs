@@ -20,7 +20,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
     ]
 }
 
-/// It echoes, and its task does what it is configured with.
+/// An echo node with a task whose behaviour is set by the node's configuration.
 #[derive(Debug)]
 pub(crate) struct Scripted;
 

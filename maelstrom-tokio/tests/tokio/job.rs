@@ -1,4 +1,4 @@
-//! A node that runs jobs: trees of what tokio offers, whose duration is known.
+//! A node that runs jobs: trees of tokio operations whose duration is known.
 
 use std::{
     collections::HashSet,

@@ -1,4 +1,5 @@
-//! What does not work as in tokio is named, with the guide. The panics are those of the real tokio.
+//! Tests that operations which do not work as in tokio are reported by name, with a reference to the guide. The panics are
+//! those of the real tokio.
 
 use std::{
     thread,

@@ -1,4 +1,4 @@
-//! What can't work says so, and names the remedy.
+//! Tests that unsupported uses fail with a message that names the fix.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},

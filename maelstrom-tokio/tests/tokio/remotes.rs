@@ -38,7 +38,7 @@ struct Counter(Remote<Self>);
 
 #[maelstrom::node(tokio)]
 impl Counter {
-    /// It waits for a timer, for a task and for a service.
+    /// Starts the node, after waiting for a timer, a task and a service.
     #[init]
     async fn new(ctx: &Context<Self>) -> Result<Self> {
         sleep(MOMENT).await;

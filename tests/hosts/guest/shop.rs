@@ -23,7 +23,7 @@ impl Shop {
         *self.count
     }
 
-    /// Also replaces a part of some megabytes, so that compactions are frequent and have many steps.
+    /// Places an order, and also overwrites one page of a map of some megabytes, so that compactions are frequent and have many steps.
     #[rpc(reply(count))]
     fn order_page(&mut self) -> usize {
         self.pages.insert(*self.count % 40, format!("{:8}", *self.count).repeat(12_000));

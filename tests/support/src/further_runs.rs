@@ -1,4 +1,4 @@
-//! What the further runs of a challenge in real time have to show, however busy the machine is.
+//! Assertions on the further runs of a challenge in real time, which hold however busy the machine is.
 
 use crate::sandbox::Outcome;
 

@@ -9,15 +9,15 @@ use serde_json::{Map, Value, json};
 /// How a node avoids its work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Laziness {
-    /// It answers each request as a right node would that has just started.
+    /// Answers each request as a correct node would that has just started.
     Forgets,
-    /// It answers every request with this error.
+    /// Answers every request with this error code.
     RefusesAll(i64),
-    /// It answers every request that would change something with this error, and the others rightly.
+    /// Answers every request that would change something with this error code, and the others correctly.
     RefusesWrites(i64),
-    /// It acknowledges everything, and every read returns nothing.
+    /// Acknowledges everything, and returns nothing for every read.
     ReadsNothing,
-    /// Its reply has the fields of the request.
+    /// Replies with the fields of the request.
     Echoes,
 }
 

@@ -1,4 +1,4 @@
-//! The program's `run`, running, and an HTTP client for it.
+//! A running `maelstrom-workbench run` process, and an HTTP client for it.
 
 use std::{
     fs,

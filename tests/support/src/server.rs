@@ -1,4 +1,4 @@
-//! The program's `serve`, running.
+//! A running `maelstrom-workbench serve` process.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},

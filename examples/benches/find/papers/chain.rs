@@ -41,11 +41,11 @@ pub(crate) struct Server {
 struct State {
     mistake: Option<Mistake>,
     chain: Chain,
-    /// Its place in the chain, for the status, which has no context.
+    /// This node's position in the chain, cached because the status has no access to the context.
     own_place: Option<usize>,
-    /// Whether it was removed, and has had no update since.
+    /// Whether this node was removed from the chain, and has received no update since.
     is_blank: bool,
-    /// It begins with the history of the successor.
+    /// The commands that this node has received. The successor's history is a prefix of this one.
     history: Vec<Command>,
     /// The number of commands that the tail has. The store has these.
     stable: usize,

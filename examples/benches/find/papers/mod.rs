@@ -1,4 +1,4 @@
-//! Three protocols as their papers have them, each with mistakes that implementations of it are known for.
+//! Three protocols as their papers describe them, each with mistakes that are common in its implementations.
 
 mod chain;
 mod paxos;

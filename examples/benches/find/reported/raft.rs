@@ -270,7 +270,7 @@ struct State {
     role: Role,
     leader: Option<NodeId>,
     election: Duration,
-    /// Also the commit index, since entries are applied at once.
+    /// The number of applied entries. This is also the commit index, since entries are applied at once.
     applied: usize,
     store: Store,
     open_writes: BTreeMap<Ulid, oneshot::Sender<Result<u64>>>,

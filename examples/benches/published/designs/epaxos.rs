@@ -61,7 +61,7 @@ impl Instance {
 #[derive(Debug, Default, Hash)]
 pub(crate) struct Replica {
     variant: Variant,
-    /// Its place among the replicas.
+    /// This replica's index in the list of replicas.
     place: usize,
     instances: DurableMap<InstanceId, Instance>,
     /// The instances that have a timer for their recovery.

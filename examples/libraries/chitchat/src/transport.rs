@@ -21,7 +21,7 @@ type Received = (SocketAddr, ChitchatMessage);
 /// Where the node's handler puts datagrams.
 pub(super) struct Inbox(UnboundedSender<Received>);
 
-/// It has one socket, which the library takes when it starts.
+/// The transport for the library. Holds one socket, which the library takes when it starts.
 pub(super) struct Network(Mutex<Option<NodeSocket>>);
 
 struct NodeSocket {

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 /// What becomes of a member that learns that it was declared down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Identities {
-    /// It rejoins with a new identity.
+    /// The member rejoins with a new identity.
     #[default]
     Renewable,
-    /// It stays out, as with the library's identity for `SocketAddr`.
+    /// The member stays out of the cluster, as with the library's identity for `SocketAddr`.
     Fixed,
 }
 

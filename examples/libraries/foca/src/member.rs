@@ -36,7 +36,7 @@ enum Standing {
     #[default]
     Joining,
     Active,
-    /// It was declared down, and can't be renewed.
+    /// The member was declared down, and can't renew its identity.
     Defunct,
 }
 

@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// A leader that is cut off would keep its clients waiting for good.
+/// The timeout for a client's request. Without it, a partitioned leader would keep its clients waiting forever.
 const PATIENCE: Duration = Duration::from_millis(500);
 
 /// A node of a key-value store that `openraft` replicates.
@@ -141,7 +141,7 @@ impl OpenraftKv {
 }
 
 impl OpenraftKv {
-    /// Its id in the library: 1 for `n0`, and so on.
+    /// Returns this node's id in the library: 1 for `n0`, and so on.
     pub fn number(&self) -> u64 {
         with_metrics(&self.raft, |now| now.id)
     }

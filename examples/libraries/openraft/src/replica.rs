@@ -1,4 +1,4 @@
-//! What a node has made of the committed entries.
+//! The state that a node has built from the committed entries.
 
 use std::{
     fmt,

@@ -39,7 +39,7 @@ fn checked(nodes: usize) -> Simulation<OpenraftKv> {
         })
 }
 
-/// Such a cluster, in which a leader has to send a snapshot in some run.
+/// Returns the simulation of `checked`, and also requires that a node catches up by a snapshot in some run.
 fn checked_with_snapshots(nodes: usize) -> Simulation<OpenraftKv> {
     checked(nodes).sometimes("a node catches up by a snapshot", |nodes| {
         nodes.iter().any(|node| node.has_installed_snapshot())

@@ -1,4 +1,4 @@
-//! The library's `Storage`, on that of the node. An entry has the same index in both logs.
+//! The library's `Storage`, implemented on the node's storage. An entry has the same index in both logs.
 
 use maelstrom::Context;
 use omnipaxos::{

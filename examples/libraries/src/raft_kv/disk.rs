@@ -1,4 +1,4 @@
-//! The library's `Storage`, on that of the node. An entry has the same index in both logs.
+//! The library's `Storage`, implemented on the node's storage. An entry has the same index in both logs.
 
 use maelstrom::{Context, Error, Result};
 use raft::{
@@ -14,7 +14,7 @@ pub(super) struct Disk {
     ctx: Context<RaftKv>,
     /// A copy of the stored value.
     hard_state: HardState,
-    /// Also a copy. Its voters are the current ones, since each change of them is followed by a snapshot.
+    /// A copy of the stored snapshot. Its voters are the current ones, since a snapshot follows each change of voters.
     snapshot: Snapshot,
 }
 

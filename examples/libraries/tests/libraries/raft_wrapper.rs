@@ -1,4 +1,4 @@
-//! What the wrapper of `raft` adds to the library, in cases that random runs seldom or never reach.
+//! Tests of the wrapper around `raft`, in cases that random runs seldom or never reach.
 
 use libraries::raft_kv::{RaftKv, Reads};
 use maelstrom::ErrorCode;

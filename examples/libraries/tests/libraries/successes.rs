@@ -1,4 +1,4 @@
-//! How much the runs of a test have achieved. The tests of `openraft` share this file.
+//! Statistics on how much succeeded in the runs of a test. The tests of `openraft` share this file.
 
 use maelstrom_workbench::{Report, checker::Verdict, history::Kind};
 

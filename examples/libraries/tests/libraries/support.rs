@@ -1,4 +1,4 @@
-//! What the tests of both libraries share.
+//! Helpers that the tests of both libraries share.
 
 use std::{env, fs, ops::Range, process::Command, thread, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What replication costs, with real processes and disks, and in a simulation: `cargo bench -p replicated-examples`.
+//! Benchmarks replication, with real processes and disks, and in a simulation: `cargo bench -p replicated-examples`.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,5 @@
-//! What a replicated node costs in a test. The CPU time is that of whole runs, with their network, clients and checker.
+//! Measures the cost of a replicated node in a simulation. The CPU time is that of whole runs, with their network, clients
+//! and checker.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What a node computes on its own threads is work of its host.
+//! Tests that computation on a node's own threads counts as work of its host.
 
 use std::time::Duration;
 

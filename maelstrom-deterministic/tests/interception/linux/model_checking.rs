@@ -29,7 +29,7 @@ impl Coin {
     }
 }
 
-/// Its `Debug` shows equal sets in any order, which the model checker takes for one state.
+/// A set whose `Debug` output lists equal contents in any order. The model checker treats these as one state.
 #[derive(Debug)]
 struct Pair(HashSet<bool>);
 

@@ -1,4 +1,4 @@
-//! What is intercepted, and where.
+//! Tests of which sources of nondeterminism are intercepted, and where.
 
 use std::{
     collections::BTreeSet,

@@ -1,4 +1,4 @@
-//! A conversion and its copy, if a file call kills the process or fails.
+//! Tests of a migration and its copy of the old data, when a file system call fails or kills the process.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -69,7 +69,7 @@ impl Original {
         (shell, ends)
     }
 
-    /// Returns the calls that any node makes on these paths during a conversion.
+    /// Returns the calls that any node makes on these paths during a migration.
     async fn calls(&self, node: &'static str, paths: &'static [&'static str]) -> BTreeSet<(String, u32)> {
         let (shell, _) = self.convert(node, &Tracing { paths, injection: None }).await;
 
@@ -133,7 +133,7 @@ async fn a_node_survives_a_kill_at_every_file_call() {
         assert_eq!((ends, names_of_copies(&data)), (1, vec![FIRST.to_owned()]), "{call:?}");
         assert_eq!(records_in(&data.join(FIRST)), before, "{call:?}");
 
-        // The same kill, after which the old program goes on if it can.
+        // Repeat the kill, and then let the old program continue if it can.
         let shell = original.duplicate();
         let data = shell.path().join("n1");
         assert_eq!(Programs::start(shell.path(), "cents", ONE, Some(&tracing)).await.try_add(0).await, None);

@@ -1,4 +1,4 @@
-//! The copy of the data from before a conversion, in embedded nodes and under hosts.
+//! Tests of the copy of the data that is kept before a migration, in embedded nodes and under hosts.
 
 #[cfg(target_os = "linux")]
 pub(crate) mod file_calls;
@@ -146,7 +146,7 @@ async fn a_replicated_service_is_restored_from_the_copy_of_any_member() {
     let copies = &status["nodes"][2]["copies"];
     assert_eq!(*copies, json!([{"name": FIRST, "bytes": length, "time": copies[0]["time"]}]));
 
-    // A restored cluster replaces the former one only if it has the same origin.
+    // A restored cluster replaces the previous one only if it has the same origin.
     let header = async |source| -> Value {
         let backup = service.shell.run(&format!("-o operator backup -{source}")).await;
         backup.lines().next().unwrap().parse().unwrap()

@@ -35,7 +35,7 @@ pub(super) struct Programs {
 pub(super) struct Tracing {
     /// Only calls on these paths within a node's directory count.
     pub(super) paths: &'static [&'static str],
-    /// Such as `fsync:when=2:signal=KILL`. Each thread counts its own calls.
+    /// The fault to inject, such as `fsync:when=2:signal=KILL`. Each thread counts its own calls.
     pub(super) injection: Option<String>,
 }
 

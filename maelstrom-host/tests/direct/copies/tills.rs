@@ -1,4 +1,4 @@
-//! The versions of a node whose conversion leaves nothing of the old data.
+//! The versions of a test node whose migration leaves nothing of the old data.
 
 use maelstrom::{Context, Durable, Error, Part, Result, storage::Storage};
 

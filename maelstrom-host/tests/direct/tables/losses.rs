@@ -1,4 +1,4 @@
-//! What an import says before it loses data, and what a command leaves when it is cut short.
+//! Tests of an import's warnings before it loses data, and of what an interrupted command leaves behind.
 
 use std::{fmt::Write, fs, process::Stdio};
 
@@ -226,7 +226,7 @@ async fn a_refused_export_reads_its_whole_input() {
     assert_says(&String::from_utf8(output.stderr).unwrap(), "tables exists");
 }
 
-/// They are more than a member keeps.
+/// All concurrent backups finish, even if there are more of them than a member keeps at once.
 async fn overlapping_backups_all_end() {
     let service = Service::new(1).await;
     let shell = &service.shell;
@@ -243,7 +243,7 @@ async fn overlapping_backups_all_end() {
     .await;
 }
 
-/// Returns a guest whose members are all read, though the program writes few of them in this way.
+/// Returns a guest whose JSON fields are all read, though the program writes few of them in this way.
 fn full_guest() -> Value {
     json!({
         "surname": "Ada",

@@ -83,7 +83,7 @@ node! {
     impl InPart {}
 }
 
-/// It leaves all data of the others alone.
+/// A version that leaves all data of the other versions alone.
 #[derive(Default)]
 struct Other {
     visits: Durable<u64>,
@@ -187,7 +187,7 @@ fn a_moved_field_is_marked_and_named_in_the_refusal() {
     });
 }
 
-/// It deletes the value of [`Other`].
+/// A version that deletes the value of [`Other`].
 #[derive(Default)]
 struct Tidy {
     stock: DurableMap<u64, u64>,

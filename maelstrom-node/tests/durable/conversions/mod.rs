@@ -1,4 +1,4 @@
-//! Each test of conversions runs for a plain and for an atomic node, with and without a task.
+//! Tests of migrations. Each runs for a plain and for an atomic node, with and without a task.
 //!
 //! The tests of `maelstrom-replicated` run the nodes of `ways.rs` as a replicated service.
 

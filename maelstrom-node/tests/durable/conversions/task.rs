@@ -1,4 +1,4 @@
-//! A task that has nothing to do with a conversion, and must not change its result.
+//! A task that is unrelated to a migration, and must not change its result.
 
 use std::{cell::Cell, future::pending};
 

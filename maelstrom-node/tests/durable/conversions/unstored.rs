@@ -1,4 +1,4 @@
-//! Whether a start is refused for a value out of its field depends neither on the size of the data, nor on tasks or versions.
+//! Tests that a start which leaves a value outside its durable field is refused regardless of data size, tasks and versions.
 
 use std::num::NonZeroUsize;
 

@@ -1,4 +1,4 @@
-//! A conversion takes effect once and whole, and an older program refuses its result.
+//! Tests that a migration takes effect exactly once and atomically, and that an older program refuses its result.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ enum Ending {
     Unstorable,
 }
 
-/// Each version converts three values, its start waits twice, and no conversion may run twice.
+/// Each version migrates three values, its start waits twice, and no migration may run twice.
 macro_rules! program {
     ($module:ident, $version:tt, $part_version:tt, [$($step:tt)*], [$($part_step:tt)*]) => {
         mod $module {
@@ -72,7 +72,7 @@ macro_rules! program {
 
                     #[allow(dead_code, reason = "version 0 converts nothing")]
                     fn convert(storage: Storage<'_>) -> Result<()> {
-                        // The part's own conversion has already run.
+                        // The part's own migration has already run.
                         assert_eq!(storage.part("drawer").get("coins")?, Some($part_version));
 
                         add(storage, "by_hand", 1)?;

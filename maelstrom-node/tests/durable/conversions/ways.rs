@@ -28,7 +28,7 @@ pub(super) enum Way {
     TaskTakesItLater,
 }
 
-/// Those that leave a value out of its field.
+/// The ways that leave a value outside its durable field, so that the start is refused.
 pub(super) const REFUSED: [Way; 8] = [
     Way::NodeKeepsIt,
     Way::NodeFillsAnother,
@@ -162,7 +162,7 @@ macro_rules! version {
 version!(Old, OldPart, 0);
 version!(New, NewPart, 1);
 
-/// It loads after the first part's `#[loaded]`.
+/// A part that loads after the first part's `#[loaded]` has run.
 #[derive(Default)]
 pub(super) struct Archive {
     articles: Map,

@@ -106,7 +106,7 @@ fn a_late_copy_of_an_answered_call_has_no_effect() {
     }
 }
 
-/// Its key is chosen, generated, the only one of a session, or the next one of a long session.
+/// Makes a call with an idempotency key that is chosen, generated, the only one of a session, or the next one of a long session.
 fn keyed_call(service: &mut Service, number: u64, kind: &str) -> Value {
     let name = format!("key-{number}");
     let (key, is_generated) = match service.rng.random_range(0..4) {

@@ -1,4 +1,4 @@
-//! A read at another node is no effect, so a handler that has only read is still undone by its error.
+//! Tests that a read at another node is not a side effect, so a handler that has only read is still rolled back by its error.
 
 use maelstrom::{
     Context, Durable, Error, Handle, Result,

@@ -89,7 +89,7 @@ leaf!(Refundable, true, serde(rename = "a"), { status: NewStatus },
 #[derive(PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind")]
 enum Event<L> {
-    /// It has fields with the names of the leaves' new ones.
+    /// A variant whose fields have the same names as the fields that the leaf types add.
     Sale {
         a: u64,
         frozen: bool,

@@ -1,4 +1,5 @@
-//! Generated pairs of programs that add, rename, drop and retype fields and members, under upgrades, failovers and rollbacks.
+//! Generated pairs of programs that add, rename, drop and retype durable fields and the fields of their values, under
+//! upgrades, failovers and rollbacks.
 //!
 //! After each step, every acknowledged value is there, and whatever has refused a start or a write has named its reason. A compatible
 //! change is never refused.
@@ -27,7 +28,7 @@ use crate::{
 const REASONS: [&str; 3] =
     ["abandons the stored data of the field `", "would erase `value", "loading the durable field `"];
 
-/// The value of an entry. Each has the member `a`.
+/// The value of an entry. Each value has the field `a`.
 trait Entry: Default + PartialEq + Serialize + DeserializeOwned + Sync + 'static {
     fn set(&mut self, is_first: bool, number: u64) -> (&'static str, Value);
 }
@@ -171,7 +172,7 @@ struct Case {
     /// One for a bare node.
     names: &'static [&'static str],
     running: BTreeMap<&'static str, Program>,
-    /// By field, key and member.
+    /// Indexed by durable field, map key and field of the value.
     acknowledged: BTreeMap<[String; 3], Value>,
     refusals: Vec<String>,
 }

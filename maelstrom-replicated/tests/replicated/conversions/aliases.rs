@@ -1,4 +1,4 @@
-//! What a conversion writes is stored in the new form, so the version after it needs no alias.
+//! Tests that a migration stores its writes in the new format, so the next version needs no alias.
 
 use maelstrom::{Context, Durable, DurableMap, Part, Result, rand::RngExt, storage::Storage};
 use maelstrom_replicated::__private::Limits;

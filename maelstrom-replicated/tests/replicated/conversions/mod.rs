@@ -1,4 +1,4 @@
-//! Each test of conversions runs for a plain and for an atomic service, with and without a task.
+//! Tests of migrations. Each runs for a plain and for an atomic service, with and without a task.
 
 #![expect(clippy::duplicate_mod, reason = "each kind of service has all tests")]
 

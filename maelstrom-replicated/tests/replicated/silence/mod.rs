@@ -1,4 +1,4 @@
-//! No test passes in silence: mistakes that no client sees, in bare nodes, in parts and in replicated services.
+//! Tests that mistakes which no client sees are still reported, in bare nodes, in parts and in replicated services.
 
 mod timers;
 mod upgrades;

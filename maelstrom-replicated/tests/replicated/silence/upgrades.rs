@@ -1,4 +1,4 @@
-//! Upgrades that abandon data, and those that only look so.
+//! Tests of upgrades that abandon data, and of upgrades that only appear to.
 
 use maelstrom::{
     Context, Durable, DurableMap, Gossip, Node, Part, Result,

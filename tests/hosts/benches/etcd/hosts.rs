@@ -1,4 +1,4 @@
-//! What the clusters of both transports share. Their members are `n0`, `n1` and `n2`.
+//! Code that the clusters of both transports share. Their members are `n0`, `n1` and `n2`.
 
 use serde_json::Value;
 

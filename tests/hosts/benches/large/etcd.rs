@@ -88,7 +88,7 @@ impl System for Cluster {
         post(self.client_ports[leader], "/v3/maintenance/snapshot", &json!({})).unwrap();
     }
 
-    /// It keeps its disk, since etcd does not take a member back without one.
+    /// Restarts the member with its old disk, since etcd does not take a member back without one.
     fn rejoin(&self, member: usize) -> Program {
         let etcd = self.start(member);
 

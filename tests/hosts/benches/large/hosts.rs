@@ -98,7 +98,7 @@ impl System for Cluster {
         self.succeed(&["backup", "backup"]);
     }
 
-    /// It has an empty disk.
+    /// Restarts the member with an empty disk.
     fn rejoin(&self, member: usize) -> Program {
         fs::remove_dir_all(self.data(member)).unwrap();
         let host = self.start(member);

@@ -1,4 +1,4 @@
-//! What the accounts of `nats.conf` keep apart. The test itself answers in place of a host.
+//! Tests of the isolation between the accounts of `nats.conf`. The test itself answers in place of a host.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ async fn a_client_gets_only_its_own_replies() {
     let server = Server::with_configuration("accounts", &CONFIGURATION.replace("# other:", "other:"));
     let node = connect(&server, "node", NODE_PASSWORD).await;
 
-    // Its own message shows that the server has the subscription.
+    // Receiving our own message proves that the server has registered the subscription.
     let mut requests = node.subscribe("request.>").await.unwrap();
     node.publish("request.ready", "".into()).await.unwrap();
     next(&mut requests).await;

@@ -311,7 +311,7 @@ async fn the_log_has_few_lines_about_clients_and_escapes_them() {
 
 async fn requests_leave_room_for_the_messages_of_peers(transport: Transport) {
     let network = Network::with_rare_pings(transport, "bytes-room");
-    // It reads nothing until a file exists, and then logs the beginning of each line.
+    // The node reads nothing until a file exists, and then logs the beginning of each line.
     let script = r#"echo '{"src":"n1","dest":"host","body":{"type":"init_ok","in_reply_to":1}}'
         while [ ! -e "$0.go" ] && kill -0 $PPID; do sleep 0.1; done; cut -c 1-60 >&2"#;
     let mut service = Service::from(&network);

@@ -87,7 +87,7 @@ async fn a_backup_under_load_is_restored_whole_and_old_members_stop(transport: T
     assert_eq!(client.call(async |store| store.filled().await).await.unwrap(), 700_000);
     assert_eq!(client.call(async |store| store.swap_wide(0).await).await.unwrap(), u128::MAX);
 
-    // They also stay out while they can't hear of the new cluster.
+    // The old members n2 and n3 still refuse to start when they can't reach the new cluster.
     service.hosts.clear();
     for id in ["n2", "n3"] {
         assert!(!Program::start(&mut service.host(id, "n1,n2,n3", id)).exit().await.success());

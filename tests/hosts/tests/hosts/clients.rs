@@ -208,7 +208,7 @@ async fn it_repeats_nothing_at_nodes_that_are_not_replicated(transport: Transpor
     assert!(!impatient.await.unwrap_err().is_definite());
     assert_eq!(increment(&client).await, 2);
 
-    // Its retry could reach n2, which would not know the key.
+    // A call with an idempotency key is refused, since its retry could reach n2, which would not know the key.
     let keyed = async || client.call(async |store| store.increment().idempotency_key("order").await).await;
     assert_eq!(keyed().await.unwrap_err().code(), ErrorCode::NotSupported);
 

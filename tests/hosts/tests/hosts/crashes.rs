@@ -136,7 +136,7 @@ impl Buggy {
     }
 }
 
-/// Also returns the ports of the metrics.
+/// Starts the hosts, and returns the service, a client and the hosts' metrics ports.
 async fn start(network: impl Into<Service>, ids: &[&str]) -> (Service, Client<Buggy>, Vec<u16>) {
     let mut service = network.into();
     let is_replicated = ids.len() > 1;

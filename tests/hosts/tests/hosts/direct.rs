@@ -1,4 +1,4 @@
-//! The way to the direct transport and back.
+//! Tests of moving a service to the direct transport and back.
 
 use crate::{
     network::{Network, Transport},

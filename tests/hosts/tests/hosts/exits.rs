@@ -1,4 +1,4 @@
-//! What ends a host or a gateway, and with which status.
+//! Tests of what makes a host or a gateway exit, and with which status.
 
 use std::{fs, net::TcpListener, process::Command, time::Duration};
 

@@ -1,4 +1,4 @@
-//! `status`, `/healthz` and `$probe` fail while clients are not served, and hosts mend what they can.
+//! Tests that `status`, `/healthz` and `$probe` fail while clients are not served, and that hosts repair what they can.
 
 use std::{fs, time::Duration};
 

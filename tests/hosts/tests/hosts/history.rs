@@ -1,4 +1,4 @@
-//! What clients saw of some registers, for the checker of `lin-kv`.
+//! The history of clients' operations on some registers, for the checker of `lin-kv`.
 
 use std::{cell::RefCell, fs, path::Path, time::Instant};
 

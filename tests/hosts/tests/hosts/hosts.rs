@@ -71,7 +71,7 @@ async fn a_node_with_dots_in_its_id_gets_its_messages(transport: Transport) {
 
 async fn the_messages_that_wait_for_a_busy_node_are_bounded(transport: Transport) {
     let network = Network::start(transport, "busy");
-    // It ends with its host, and reads nothing.
+    // The node reads nothing, and exits when its host does.
     let (service, _host, log) =
         start(&network, &["n1", "n2"], "while kill -0 $PPID 2>/dev/null; do sleep 1; done");
 
@@ -155,7 +155,7 @@ async fn a_second_host_with_the_same_id_ends(transport: Transport) {
 
 async fn sigterm_answers_open_requests_and_stops_the_node_cleanly(transport: Transport) {
     let network = Network::start(transport, "sigterm");
-    // It replies only when its input has ended.
+    // The node replies only when its input has ended.
     let script = r#"read -r init; read -r line; echo asked >&2; cat >/dev/null; client=${line#'{"src":'}
         printf '{"src":"n1","dest":%s,"body":{"type":"read_ok"}}\n' "${client%%,*}""#;
     let (service, mut host, log) = start(&network, &["n1"], script);
@@ -174,7 +174,7 @@ async fn sigterm_answers_open_requests_and_stops_the_node_cleanly(transport: Tra
 
 async fn a_slow_shutdown_is_not_cut_short(transport: Transport) {
     let network = Network::start(transport, "slow-shutdown");
-    // Its last output fills more than a pipe.
+    // The node's final output is larger than a pipe's buffer.
     let (_, mut host, log) =
         start(&network, &["n1"], "cat >/dev/null; sleep 10; seq 50000 && echo stored >&2");
 

@@ -121,7 +121,7 @@ async fn a_client_cannot_send_what_is_only_for_peers(transport: Transport) {
     assert_eq!(client.until_ok(None, "read", json!({"key": "x"})).await["value"], 7);
 }
 
-/// It needs a quiet machine, since the example's election timeout is fixed. The example's own tests simulate the same.
+/// This test needs a quiet machine, since the example's election timeout is fixed. The example's own tests simulate the same case.
 async fn soak_a_follower_that_missed_ten_megabytes_catches_up(transport: Transport) {
     let network = Network::start(transport, "catch-up");
     let (mut service, _) = start(&network).await;

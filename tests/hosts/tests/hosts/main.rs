@@ -137,7 +137,7 @@ fn over_both(name: &str, test: fn(Transport) -> Test) -> Vec<Trial> {
     ]
 }
 
-/// Those whose names begin with `soak_` take minutes or need a quiet machine, and `.ci/soak` runs them.
+/// Wraps a test for the harness. Tests named `soak_…` take minutes or need a quiet machine, and `.ci/soak` runs them.
 fn trial(prefix: &str, name: &str, test: Box<dyn FnOnce() -> Test + Send>) -> Trial {
     let run = move || {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(test());

@@ -1,4 +1,4 @@
-//! What connects the programs of a test that runs over both transports.
+//! The network between the programs of a test that runs over both transports.
 
 use std::{
     path::{Path, PathBuf},

@@ -170,7 +170,7 @@ impl<const VERSION: u8> Store<VERSION> {
     fn audit() {}
 }
 
-/// A version of `Store` that converts its data. A missing or repeated conversion resets the total.
+/// A version of `Store` that migrates its data. A missing or repeated migration resets the total.
 #[derive(Default)]
 pub(crate) struct Converted {
     registers: DurableMap<u64, u64>,

@@ -1,4 +1,4 @@
-//! What passes between a client and a node, and what does not. The node is a script that returns each request's body.
+//! Tests of which payloads pass between a client and a node. The node is a script that returns each request's body.
 
 use std::time::Duration;
 
@@ -207,7 +207,7 @@ async fn send_long_lines(network: Network) {
     let login = ConnectOptions::with_user_and_password("node".to_owned(), NODE_PASSWORD.to_owned());
     let peer = login.connect(mirror.service.nats_url().unwrap()).await.unwrap();
     let mut pieces = peer.subscribe("node.n2").await.unwrap();
-    // Its own message shows that the server has the subscription.
+    // Receiving our own message proves that the server has registered the subscription.
     peer.publish("node.n2", "".into()).await.unwrap();
     pieces.next().await;
 

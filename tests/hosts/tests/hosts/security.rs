@@ -1,4 +1,4 @@
-//! What each user may send, and the ways to log in.
+//! Tests of what each user may send, and of the ways to log in.
 
 use std::{fs, path::Path, time::Duration};
 

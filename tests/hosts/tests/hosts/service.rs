@@ -38,9 +38,9 @@ pub(crate) struct Service {
     pub(crate) node_program: PathBuf,
     /// The limit of open files of those hosts.
     pub(crate) max_files: Option<usize>,
-    /// Those of the hosts that serve metrics.
+    /// The metrics port of each host that serves metrics.
     pub(crate) metrics_ports: BTreeMap<&'static str, u16>,
-    /// Only the direct transport has them.
+    /// The hosts' folders. Only the direct transport has these.
     folders: Option<Rc<Folders>>,
 }
 

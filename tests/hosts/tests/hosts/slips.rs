@@ -1,4 +1,5 @@
-//! An operator's slips, and the steps that `status` and the hosts name. The library's `rules::tests` generates more, without processes.
+//! Tests of operator mistakes, and of the remedies that `status` and the hosts suggest. The library's `rules::tests`
+//! generates more, without processes.
 
 use std::{fs, path::Path};
 
@@ -51,7 +52,7 @@ impl Narrow {
     fn increment() {}
 }
 
-/// It shares a request with `Store`, but no field.
+/// A node that shares a request type with `Store`, but no durable field.
 #[derive(Default)]
 struct Tally<const MOVES: bool> {
     count: Durable<u64>,
@@ -78,7 +79,7 @@ impl<const MOVES: bool> Tally<MOVES> {
     }
 }
 
-/// It starts on any data.
+/// A node without durable fields, which starts on any stored data.
 #[derive(Default)]
 struct Stateless;
 

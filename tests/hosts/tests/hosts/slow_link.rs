@@ -1,4 +1,4 @@
-//! A way to a server or a host on loopback that has a speed and a delay.
+//! A loopback proxy to a server or a host, with limited bandwidth and a delay.
 
 use std::{net::SocketAddr, time::Duration};
 

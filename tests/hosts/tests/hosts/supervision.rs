@@ -1,4 +1,4 @@
-//! How a host bounds and watches its node.
+//! Tests of how a host limits and supervises its node.
 
 use std::{
     fs,
@@ -124,7 +124,7 @@ async fn one_way_messages_take_no_room_and_still_get_their_errors(transport: Tra
             client.send(1, "increment_silently", &fields).await;
         }
 
-        // No error comes before this reply, as it would for a message that makes room.
+        // No error comes before this reply, as one would if a held message had been dropped to free capacity.
         client.send(2, "total", "").await;
         let (number, reply) = client.next().await;
         assert_eq!((number, &reply.parse::<Value>().unwrap()["total"]), (2, &json!(sent)), "{reply}");

@@ -29,7 +29,7 @@ pub(crate) const CLIENT_PASSWORD: &str = "123456";
 pub(crate) const OTHER_PASSWORD: &str = "654321";
 pub(crate) const OPERATOR_PASSWORD: &str = "7e7e7e";
 
-/// Only a test that fails waits this long.
+/// The timeout for anything that a test waits for. Only a failing test waits this long.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Ends with the test.

@@ -1,4 +1,4 @@
-//! A host or a node's program that says less than the last release is refused, with advice.
+//! Tests that a host or a node's program that is older than the last release is refused, with advice.
 
 use futures_util::StreamExt;
 use serde_json::{Value, json};

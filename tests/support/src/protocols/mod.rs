@@ -1,6 +1,6 @@
 //! Protocols whose numbers of states are known from Stateright's examples, with the same clients.
 
-// They have the states of Stateright's examples, field by field.
+// The protocols mirror the states of Stateright's examples, field by field.
 #![allow(clippy::option_option, clippy::ref_option)]
 
 pub mod abd;

@@ -36,7 +36,7 @@ pub fn run(tests: &[BrowserTest]) -> ! {
     });
 
     let mut arguments = Arguments::from_args();
-    // They also wait for browsers, so there are more than cores.
+    // The tests also wait for browsers, so use more threads than there are cores.
     arguments.test_threads.get_or_insert(4);
     let conclusion = libtest_mimic::run(&arguments, trials.collect());
     drop(driver);

@@ -38,7 +38,7 @@ impl Key {
 pub enum Action<'a> {
     /// Presses and releases a key.
     Press(Key),
-    /// The same with Shift held.
+    /// Presses and releases a key with Shift held.
     PressWithShift(Key),
     /// Types a text.
     Type(&'a str),

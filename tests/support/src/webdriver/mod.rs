@@ -183,7 +183,7 @@ fn value(path: &str, answer: Result<minreq::Response, minreq::Error>) -> Result<
 
 impl Drop for Driver {
     fn drop(&mut self) {
-        // Otherwise the browsers would outlive their driver.
+        // Close the idle sessions, or their browsers would outlive the driver.
         for session in mem::take(self.idle.get_mut().unwrap_or_else(PoisonError::into_inner)) {
             let _ = self.delete(&session.path);
         }

@@ -1,4 +1,5 @@
-//! What only `maelstrom-host` has: the commands for folders, the files that they write, and the variables and checks of an image.
+//! Tests of the interface that only `maelstrom-host` has: the commands for folders, the files that they write, and the
+//! variables and checks of an image.
 
 #![allow(clippy::unused_async, reason = "`trials!` takes only async tests")]
 

@@ -1,4 +1,4 @@
-//! A replicated service on machines that are network namespaces, under load and through all that happens to one in its life.
+//! Tests of a replicated service on machines that are network namespaces, under load and through its whole life cycle.
 //!
 //! `.ci/soak machines` runs this in namespaces of its own, so that nothing outlives it and no packet leaves it. Each of `n1`, `n2` and `n3`
 //! has a member, and over NATS also a server. The clients and the operator are on the bridge between them.

@@ -167,7 +167,7 @@ impl Site {
         self.steps.borrow_mut().push((Instant::now(), step.to_owned()));
     }
 
-    /// Its processes stop, while its kernel still accepts connections and data.
+    /// Suspends the machine's processes, while its kernel still accepts connections and data.
     async fn freeze(&self, machine: &str, load: &Load) -> Duration {
         let host = &self.service.hosts[machine];
         let node = host.child();

@@ -11,15 +11,15 @@ use crate::{
 
 const OTHERS: [&str; 2] = ["n2", "n3"];
 
-/// Each has the number of hosts that it strikes.
+/// A fault, with the number of hosts that it affects.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fault {
     KillNodes(usize),
     Stop(usize),
     Freeze(usize),
-    /// Their folders list no other member. Their hosts refuse such a list, so this causes no outage.
+    /// Makes the hosts' folders list no other member. The hosts refuse such a list, so this causes no outage.
     Isolate(usize),
-    /// Their folders have the addresses of n2 and n3 swapped.
+    /// Swaps the addresses of n2 and n3 in the hosts' folders.
     SwapAddresses(usize),
 }
 

@@ -44,7 +44,7 @@ trials![
     soak_three_members_in_a_random_order: direct,
 ];
 
-/// It leaves room for a busy machine.
+/// The time allowed for a failover, with a margin for a busy machine.
 const FAILOVER: Duration = Duration::from_secs(12);
 /// How long a poll may stay open after its job has come. The gateway's own timeout is twice this.
 const POLL_END: Duration = Duration::from_secs(60);

@@ -184,7 +184,7 @@ async fn assert_whole(service: &Service) {
 
     assert_has(&client.until_ok(None, "read", json!({"key": 1})).await, json!({"value": 42}));
 
-    // It would fail if it ran again.
+    // The `cas` would fail if it ran again, so its success shows that the stored reply was used.
     let repeated = client.until_ok(Some("order-17"), "cas", json!({"key": 1, "from": 41, "to": 42})).await;
     assert_has(&repeated, json!({"type": "cas_ok"}));
 }

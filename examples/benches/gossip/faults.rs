@@ -13,7 +13,7 @@ use test_support::time::{ms, secs};
 use super::{float, sent};
 
 /// The time after which a cluster counts as idle.
-const CALM: Duration = Duration::from_secs(30);
+const SETTLE_TIME: Duration = Duration::from_secs(30);
 /// How long idle traffic is counted.
 const WINDOW: Duration = Duration::from_secs(30);
 /// How long to wait for a change to get around a cut link.
@@ -89,14 +89,14 @@ fn cut_link() {
     println!("the longest time until all of 5 nodes have a change, while a leaf's link is cut");
     for (name, blocked) in cuts {
         run(cluster(5, false).scenario(async move |cluster| {
-            cluster.sleep(CALM).await;
+            cluster.sleep(SETTLE_TIME).await;
             cluster.inject(Fault::StartOneWay { blocked: blocked.clone() }).await;
 
             let mut longest = Duration::ZERO;
             for (key, writer) in ["n1", "n0", "n4"].into_iter().enumerate() {
                 cluster.client(writer).write(key, 1).await?;
                 longest = longest.max(time_to_spread(&cluster, key).await?);
-                cluster.sleep(CALM).await;
+                cluster.sleep(SETTLE_TIME).await;
             }
 
             println!("  {name}: {}{longest:.1?}", if longest < CUT { "" } else { "over " });
@@ -121,14 +121,14 @@ fn durable_restart(kilobytes: usize) {
         for key in 0..kilobytes {
             cluster.client("n1").write(key, 1_000).await?;
         }
-        cluster.sleep(CALM).await;
+        cluster.sleep(SETTLE_TIME).await;
 
         restart(&cluster, "n0").await;
-        cluster.sleep(CALM).await;
+        cluster.sleep(SETTLE_TIME).await;
         Ok(())
     }));
 
-    let bytes = gossip_during(&report, CALM..Duration::MAX).map(|event| event.line.len()).sum();
+    let bytes = gossip_during(&report, SETTLE_TIME..Duration::MAX).map(|event| event.line.len()).sum();
     let copies = float(bytes) / float(1_000 * kilobytes);
     println!("a durable hub of 5 nodes restarts with {kilobytes} kB: {bytes} bytes, or {copies:.3} copies");
 }
@@ -181,14 +181,14 @@ async fn rewrite(
 fn change_of_members() {
     let [leave, join] = [Some("n4"), None].map(|leaver| {
         let report = run(cluster(25, false).spare_nodes("n", 1).journal().scenario(async move |cluster| {
-            cluster.sleep(CALM).await;
+            cluster.sleep(SETTLE_TIME).await;
             match leaver {
                 Some(node) => cluster.leave(node).await,
                 None => cluster.join("n25").await,
             }
 
             cluster.client("n1").write(0, 1).await?;
-            cluster.sleep(CALM + WINDOW).await;
+            cluster.sleep(SETTLE_TIME + WINDOW).await;
             Ok(())
         }));
         idle_rate(&report, leaver)
@@ -201,13 +201,13 @@ fn halves(sizes: [usize; 2]) {
     let rates = sizes.map(|size| {
         let report = run(cluster(size, false).journal().scenario(async move |cluster| {
             let nodes: Vec<&str> = cluster.nodes().iter().map(NodeId::as_str).collect();
-            cluster.sleep(CALM).await;
+            cluster.sleep(SETTLE_TIME).await;
             cluster.partition([&nodes[..size / 2]]).await;
 
             // Only a change makes each half notice.
             cluster.client(nodes[1]).write(0, 1).await?;
             cluster.client(nodes[size - 1]).write(1, 1).await?;
-            cluster.sleep(CALM + WINDOW).await;
+            cluster.sleep(SETTLE_TIME + WINDOW).await;
             Ok(())
         }));
         idle_rate(&report, None)
@@ -232,12 +232,12 @@ fn many_lives(count: usize) {
             cluster.sleep(secs(3)).await;
         }
         let growth = float(writer.size().await?) / float(before);
-        cluster.sleep(CALM).await;
+        cluster.sleep(SETTLE_TIME).await;
 
         cluster.lose_disk("n1").await;
         cluster.sleep(ms(1)).await;
         writer.count(count).await?;
-        cluster.sleep(CALM).await;
+        cluster.sleep(SETTLE_TIME).await;
 
         let sums = [cluster.client("n0").sum().await?, writer.sum().await?];
         println!("{count} durable counters after {count} restarts: {growth:.2} times their {before} bytes");
@@ -264,7 +264,7 @@ async fn restart(cluster: &TestCluster<Store>, node: &str) {
 
 /// Returns the messages per second after a fault, with a calm time before and after it. Those to `leaver` do not count.
 fn idle_rate(report: &Report, leaver: Option<&str>) -> f64 {
-    let to_members = gossip_during(report, 2 * CALM..2 * CALM + WINDOW).filter(|event| {
+    let to_members = gossip_during(report, 2 * SETTLE_TIME..2 * SETTLE_TIME + WINDOW).filter(|event| {
         let message: Value = serde_json::from_str(&event.line).expect("the journal has messages");
         message["dest"].as_str() != leaver
     });

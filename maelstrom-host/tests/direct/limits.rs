@@ -23,7 +23,7 @@ use tokio::{
 use crate::{
     nodes::{Counter, LONG_BYTES},
     service::Service,
-    support::{Host, PATIENCE, assert_says, http, until},
+    support::{Host, WAIT_TIMEOUT, assert_says, http, until},
     wire::{DISCOVERY, HELLO, LINE, OPERATION, RELAY, REQUEST, STATUS_POLL, Wire, frame},
 };
 
@@ -258,7 +258,7 @@ async fn a_client_does_not_fall_silent_during_a_burst_of_calls() {
             let end = Duration::from_millis(4 * STARTED.fetch_add(1, Ordering::Relaxed));
             thread::sleep(end.saturating_sub(began.elapsed()));
 
-            counter.add(1).timeout(PATIENCE).await
+            counter.add(1).timeout(WAIT_TIMEOUT).await
         })
     });
 

@@ -72,7 +72,7 @@ fn main() -> maelstrom::Result<()> {
 fn trial(path: &str, test: impl FnOnce() -> LocalBoxFuture<'static, ()> + Send + 'static) -> Trial {
     let run = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        Ok(runtime.block_on(async { tokio::time::timeout(5 * support::PATIENCE, test()).await })?)
+        Ok(runtime.block_on(async { tokio::time::timeout(5 * support::WAIT_TIMEOUT, test()).await })?)
     };
     Trial::test(path.trim_start_matches("direct::"), run)
 }

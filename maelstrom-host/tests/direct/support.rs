@@ -19,7 +19,7 @@ use tokio::{
 use crate::nodes;
 pub(crate) use crate::ports::free_port;
 
-pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The working directory of a test's commands.
 pub(crate) struct Shell(TempDir);
@@ -167,7 +167,7 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
             return value;
         }
 
-        assert!(began.elapsed() < PATIENCE, "waited in vain for: {what}");
+        assert!(began.elapsed() < WAIT_TIMEOUT, "waited in vain for: {what}");
         sleep(Duration::from_millis(250)).await;
     }
 }

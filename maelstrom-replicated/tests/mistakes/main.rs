@@ -79,7 +79,7 @@ fn a_deposed_leader_that_keeps_its_instance_can_not_serve_again() {
 fn a_batch_of_a_kept_instance_that_counts_loses_a_write() {
     let check = checks::a_request_from_an_earlier_reign_overwrites_nothing;
 
-    assert_found(&[DeposedLeaderKeepsInstance, MisfitBatchCounts], check, LostWrite);
+    assert_found(&[DeposedLeaderKeepsInstance, MismatchedBatchCounts], check, LostWrite);
 
     copy::plant(&[]);
     assert_eq!(check(), Ok(()));

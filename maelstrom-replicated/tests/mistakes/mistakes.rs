@@ -4,7 +4,7 @@
 pub(crate) enum Mistake {
     DeposedLeaderKeepsInstance,
     InstanceStartsBeforeBegin,
-    MisfitBatchCounts,
+    MismatchedBatchCounts,
     BatchOvertakesEarlierOne,
     ReadIsNotConfirmed,
     RequestForAnotherInstanceRuns,
@@ -57,7 +57,7 @@ const MISTAKES: &[(Mistake, &[Edit])] = &[
         ],
     ),
     (
-        Mistake::MisfitBatchCounts,
+        Mistake::MismatchedBatchCounts,
         &[Edit { right: "header.instance() == Some(instance) && header.batches == number", wrong: "true" }],
     ),
     (

@@ -86,13 +86,13 @@ fn a_version_that_cannot_read_the_data_says_so_at_once_and_lets_others_lead() {
 }
 
 /// A version whose `#[init]` removes the total from the storage, and whose start fails only after its map has loaded in slices.
-struct Spoilt {
+struct FailsToLoad {
     notes: DurableMap<u64, String>,
     sum: Durable<f64>,
 }
 
 #[maelstrom::node(not_atomic, durable(notes, sum))]
-impl Spoilt {
+impl FailsToLoad {
     #[init]
     fn new(ctx: &Context<Self>, _limits: Limits) -> Self {
         ctx.storage().remove("total");
@@ -116,7 +116,7 @@ fn a_start_that_fails_after_some_slices_commits_nothing() {
         rig.call("n0", json!({"type": "note", "key": key, "bytes": 1}));
     }
 
-    rig.start::<Spoilt>("n0", &["n0"]);
+    rig.start::<FailsToLoad>("n0", &["n0"]);
     rig.run(2_000);
     assert!(rig.status("n0").starts_with("leader") && rig.status("n0").contains("can't start"));
     rig.failures.clear();

@@ -31,7 +31,7 @@ const GUIDE: &str = "(docs/guide/tokio.md)";
 const MOMENT: Duration = Duration::from_millis(5);
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Deed {
+pub(crate) enum Action {
     Listen,
     AwaitSignal,
     RunChild,
@@ -50,7 +50,7 @@ pub(crate) enum Deed {
     PollForSleep,
 }
 
-impl Deed {
+impl Action {
     async fn perform(self) {
         match self {
             Self::Listen => drop(tokio::net::UdpSocket::bind("127.0.0.1:0").await),
@@ -94,37 +94,37 @@ impl Deed {
 }
 
 #[derive(Debug)]
-pub(crate) struct Doer {
-    deed: Deed,
+pub(crate) struct ActionNode {
+    action: Action,
     is_in_task: bool,
 }
 
 #[maelstrom::node(tokio)]
-impl Doer {
+impl ActionNode {
     #[init]
-    fn new(config: (Deed, bool)) -> Self {
-        Self { deed: config.0, is_in_task: config.1 }
+    fn new(config: (Action, bool)) -> Self {
+        Self { action: config.0, is_in_task: config.1 }
     }
 
     #[rpc(reply(echo))]
     async fn echo(&self, echo: String) -> String {
         if self.is_in_task {
-            tokio::spawn(self.deed.perform()).await.unwrap();
+            tokio::spawn(self.action.perform()).await.unwrap();
         } else {
-            self.deed.perform().await;
+            self.action.perform().await;
         }
         echo
     }
 }
 
 #[derive(Debug)]
-struct Forgetful(Deed);
+struct Forgetful(Action);
 
 #[maelstrom::node]
 impl Forgetful {
     #[init]
-    fn new(deed: Deed) -> Self {
-        Self(deed)
+    fn new(action: Action) -> Self {
+        Self(action)
     }
 
     #[rpc(reply(echo))]
@@ -134,8 +134,8 @@ impl Forgetful {
     }
 }
 
-fn doer(deed: Deed, is_in_task: bool) -> Simulation<Doer> {
-    let simulation = Simulation::<Doer>::new(Echo).config(move |_| (deed, is_in_task));
+fn action_simulation(action: Action, is_in_task: bool) -> Simulation<ActionNode> {
+    let simulation = Simulation::<ActionNode>::new(Echo).config(move |_| (action, is_in_task));
     simulation.intercept(ClocksAndEntropy).nodes(1).time_limit(Duration::from_secs(1))
 }
 
@@ -145,23 +145,23 @@ pub(crate) fn gaps_in(warnings: &[String]) -> Vec<&String> {
 
 fn a_panic_of_tokio_names_its_cause_in_handlers_and_tasks() {
     for (deed, cause) in [
-        (Deed::Listen, "no sockets"),
-        (Deed::AwaitSignal, "signals"),
-        (Deed::RunChild, "child processes"),
-        (Deed::SpawnLocal, "`ctx.spawn`"),
-        (Deed::BlockOn, "must not block"),
-        (Deed::BlockingRecv, "must not block"),
-        (Deed::BlockInPlace, "must not block"),
+        (Action::Listen, "no sockets"),
+        (Action::AwaitSignal, "signals"),
+        (Action::RunChild, "child processes"),
+        (Action::SpawnLocal, "`ctx.spawn`"),
+        (Action::BlockOn, "must not block"),
+        (Action::BlockingRecv, "must not block"),
+        (Action::BlockInPlace, "must not block"),
     ] {
         for is_in_task in [false, true] {
-            let text = doer(deed, is_in_task).run_seed(0).problems.remove(0).text;
+            let text = action_simulation(deed, is_in_task).run_seed(0).problems.remove(0).text;
             assert!(text.contains(cause) && text.ends_with(GUIDE), "{deed:?}: {text}");
         }
     }
 }
 
 fn the_missing_option_is_named() {
-    for deed in [Deed::Sleep, Deed::Spawn, Deed::SleepInClosures(1), Deed::ReadFile, Deed::Listen] {
+    for deed in [Action::Sleep, Action::Spawn, Action::SleepInClosures(1), Action::ReadFile, Action::Listen] {
         let simulation = Simulation::<Forgetful>::new(Echo).config(move |_| deed);
 
         let text = simulation.time_limit(Duration::from_secs(1)).run_seed(0).problems.remove(0).text;
@@ -171,17 +171,17 @@ fn the_missing_option_is_named() {
 
 fn a_valid_run_warns_of_its_gap_and_of_no_other() {
     for (deed, gap) in [
-        (Deed::Sleep, None),
-        (Deed::SleepInClosures(64), None),
-        (Deed::SleepInClosures(65), Some("a node has more waiting closures")),
-        (Deed::SpinInClosure, Some("a node keeps reading the clock")),
-        (Deed::ReadFile, Some("a node uses `tokio::fs`")),
-        (Deed::JoinThread, Some("a node starts a thread")),
-        (Deed::JoinThreadInClosure, Some("a node starts a thread")),
-        (Deed::PollForSleep, Some("a node runs tasks or handlers for long without waiting")),
+        (Action::Sleep, None),
+        (Action::SleepInClosures(64), None),
+        (Action::SleepInClosures(65), Some("a node has more waiting closures")),
+        (Action::SpinInClosure, Some("a node keeps reading the clock")),
+        (Action::ReadFile, Some("a node uses `tokio::fs`")),
+        (Action::JoinThread, Some("a node starts a thread")),
+        (Action::JoinThreadInClosure, Some("a node starts a thread")),
+        (Action::PollForSleep, Some("a node runs tasks or handlers for long without waiting")),
     ] {
         for is_in_task in [false, true] {
-            let run = doer(deed, is_in_task).run_seed(0);
+            let run = action_simulation(deed, is_in_task).run_seed(0);
             let gaps = gaps_in(&run.warnings);
 
             assert_eq!(run.verdict(), Verdict::Valid, "{deed:?}: {:?}", run.problems);
@@ -192,9 +192,9 @@ fn a_valid_run_warns_of_its_gap_and_of_no_other() {
 }
 
 /// Only some of its seeds read a file, and the first does not.
-pub(crate) fn seldom_reading() -> Simulation<Doer> {
-    let deed = || if fastrand::u8(..4) == 1 { Deed::ReadFile } else { Deed::Sleep };
-    let simulation = doer(Deed::Sleep, false).config(move |_| (deed(), false));
+pub(crate) fn seldom_reading() -> Simulation<ActionNode> {
+    let action = || if fastrand::u8(..4) == 1 { Action::ReadFile } else { Action::Sleep };
+    let simulation = action_simulation(Action::Sleep, false).config(move |_| (action(), false));
 
     assert!(gaps_in(&simulation.run_seed(0).warnings).is_empty());
     simulation
@@ -205,7 +205,7 @@ fn a_search_warns_of_the_gap_of_any_run() {
 }
 
 fn a_failure_names_the_gap() {
-    let report = doer(Deed::AwaitSilentThread, false).diagnosis_time(Duration::ZERO).run();
+    let report = action_simulation(Action::AwaitSilentThread, false).diagnosis_time(Duration::ZERO).run();
 
     let failure = panic_of(|| report.assert_valid());
     assert!(failure.contains("a node starts a thread") && failure.contains(GUIDE), "{failure}");

@@ -22,7 +22,7 @@ use crate::{
     failures::{Script, Scripted},
     generated,
     job::{Job, Worker, workers},
-    mistakes::{self, Deed, Doer},
+    mistakes::{self, Action, ActionNode},
     refusals::Waiting,
 };
 
@@ -54,8 +54,8 @@ pub(crate) fn play(role: &str) {
         "worker" => maelstrom_deterministic::run::<Worker>(),
         "waiting" => maelstrom_deterministic::run::<Waiting>(),
         "panicking" => maelstrom_deterministic::run_with::<Scripted>(Script::Panic),
-        "polling" => maelstrom_deterministic::run_with::<Doer>((Deed::PollForSleep, false)),
-        "threading" => maelstrom_deterministic::run_with::<Doer>((Deed::JoinThread, false)),
+        "polling" => maelstrom_deterministic::run_with::<ActionNode>((Action::PollForSleep, false)),
+        "threading" => maelstrom_deterministic::run_with::<ActionNode>((Action::JoinThread, false)),
         "seldom-reading" => return mistakes::seldom_reading().seeds(0..20).run().assert_valid(),
         "in-main" => within_tokio(async { maelstrom_deterministic::run::<Worker>() }),
         "in-closure" => {

@@ -24,7 +24,7 @@ use test_support::measure::is_smoke_run;
 const LATENCY: Duration = Duration::from_millis(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The time before and after each phase.
-const CALM: Duration = Duration::from_secs(5);
+const SETTLE_TIME: Duration = Duration::from_secs(5);
 
 /// Like a [`Member`], with its requests and its interval: each node writes its own map.
 #[derive(Default)]
@@ -73,12 +73,12 @@ fn measure<N: Node<Config = ()>>(nodes: usize, keys: usize, seed: u64) -> [(usiz
     let simulation =
         Simulation::<N>::without_model().intercept(ClocksAndEntropy).nodes(nodes).latency(LATENCY);
     let simulation = simulation.scenario(async move |cluster| {
-        cluster.sleep(CALM).await;
+        cluster.sleep(SETTLE_TIME).await;
         let many = spread(&cluster, "service", keys).await?;
         let one = spread(&cluster, "late", 1).await?;
 
-        noted.get_or_init(|| [many, one, cluster.now()..cluster.now() + CALM]);
-        cluster.sleep(CALM).await;
+        noted.get_or_init(|| [many, one, cluster.now()..cluster.now() + SETTLE_TIME]);
+        cluster.sleep(SETTLE_TIME).await;
         Ok(())
     });
 
@@ -109,7 +109,7 @@ async fn spread<N: Node>(
     }
 
     let end = cluster.now();
-    cluster.sleep(CALM).await;
+    cluster.sleep(SETTLE_TIME).await;
     Ok(start..end)
 }
 

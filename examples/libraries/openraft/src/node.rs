@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The timeout for a client's request. Without it, a partitioned leader would keep its clients waiting forever.
-const PATIENCE: Duration = Duration::from_millis(500);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A node of a key-value store that `openraft` replicates.
 pub struct OpenraftKv {
@@ -62,7 +62,7 @@ impl OpenraftKv {
     async fn read(node: &Handle<Self>, ctx: &Context<Self>, key: Value) -> Result<Value> {
         match node.with(|kv| kv.leader())? {
             leader if leader == *ctx.id() => Self::read_as_leader(node, ctx, key).await,
-            leader => ctx.peer(leader).read_as_leader(key).timeout(PATIENCE).await,
+            leader => ctx.peer(leader).read_as_leader(key).timeout(REQUEST_TIMEOUT).await,
         }
     }
 
@@ -98,7 +98,7 @@ impl OpenraftKv {
     #[rpc(reply(value))]
     async fn read_as_leader(node: &Handle<Self>, ctx: &Context<Self>, key: Value) -> Result<Value> {
         let raft = node.with(|kv| kv.raft.clone());
-        ctx.within(PATIENCE, confirm_read(&raft)).await?;
+        ctx.within(REQUEST_TIMEOUT, confirm_read(&raft)).await?;
         node.with(|kv| kv.replica.lock().store.read(&key))
     }
 
@@ -107,7 +107,7 @@ impl OpenraftKv {
     async fn propose(node: &Handle<Self>, ctx: &Context<Self>, command: Command) -> Result<()> {
         let raft = node.with(|kv| kv.raft.clone());
         let write = async { raft.client_write(command).await.map_err(Error::crash) };
-        ctx.within(PATIENCE, write).await?.data.map(drop)
+        ctx.within(REQUEST_TIMEOUT, write).await?.data.map(drop)
     }
 
     #[rpc(reply(response))]
@@ -166,7 +166,7 @@ impl OpenraftKv {
         let command = Command { id, key, operation };
         match node.with(|kv| kv.leader())? {
             leader if leader == *ctx.id() => Self::propose(node, ctx, command).await,
-            leader => ctx.peer(leader).propose(command).timeout(PATIENCE).await,
+            leader => ctx.peer(leader).propose(command).timeout(REQUEST_TIMEOUT).await,
         }
     }
 

@@ -8,7 +8,7 @@ use tokio::time::timeout;
 use crate::{
     raw_client::{Publication, RawClient},
     service::Service,
-    support::{CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, until},
+    support::{CLIENT_PASSWORD, NODE_PASSWORD, OPERATOR_PASSWORD, WAIT_TIMEOUT, until},
     wire::{self, Wire},
 };
 
@@ -96,7 +96,7 @@ impl Connection {
                 let Publication { subject, payload, .. } = client.next().await;
                 (String::from_utf8(subject).unwrap().rsplit('.').next().unwrap().parse().unwrap(), payload)
             }
-            Self::Direct(wire) => timeout(PATIENCE, next_reply(wire)).await.unwrap(),
+            Self::Direct(wire) => timeout(WAIT_TIMEOUT, next_reply(wire)).await.unwrap(),
         };
         (number, String::from_utf8(body).unwrap())
     }

@@ -15,7 +15,7 @@ use crate::{
     network::{Network, Transport},
     nodes,
     service::{Service, THREE, other_than},
-    support::{PATIENCE, signal_process, until, until_logged},
+    support::{WAIT_TIMEOUT, signal_process, until, until_logged},
 };
 
 trials![
@@ -31,7 +31,7 @@ trials![
 ];
 
 /// With this variable, the program has no bugs.
-const MENDED: &str = "TEST_MENDED";
+const FIXED_VARIABLE: &str = "TEST_MENDED";
 const MOMENT: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -50,11 +50,11 @@ impl Bug {
     fn strike(self) -> Result<()> {
         setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).unwrap();
 
-        match if env::var_os(MENDED).is_some() { Self::Harmless } else { self } {
+        match if env::var_os(FIXED_VARIABLE).is_some() { Self::Harmless } else { self } {
             Self::Abort => process::abort(),
             Self::Exit => process::exit(0),
             Self::Kill => signal_process(&process::id().to_string(), "KILL"),
-            Self::Hang => thread::sleep(PATIENCE),
+            Self::Hang => thread::sleep(WAIT_TIMEOUT),
             Self::Fail => return Err(Error::abort("a planted error")),
             Self::Panic => panic!("a planted panic"),
             Self::Harmless => {}
@@ -81,13 +81,13 @@ impl Buggy {
     /// Strikes within the step of another request.
     #[rpc]
     async fn strike_after(node: &Handle<Self>, mark: u64, bug: Bug) -> Result<()> {
-        node.until(PATIENCE, move |node| node.marks.contains_key(&mark)).await;
+        node.until(WAIT_TIMEOUT, move |node| node.marks.contains_key(&mark)).await;
         bug.strike()
     }
 
     #[rpc]
     async fn strike_in_condition(node: &Handle<Self>) {
-        node.until(PATIENCE, |node| !node.marks.is_empty() && Bug::Exit.strike().is_ok()).await;
+        node.until(WAIT_TIMEOUT, |node| !node.marks.is_empty() && Bug::Exit.strike().is_ok()).await;
     }
 
     #[rpc]
@@ -215,7 +215,8 @@ async fn a_single_node_refuses_the_key_of_a_culprit(transport: Transport) {
     client.call(async |node| node.strike(Bug::Harmless).at_most_once().retries(100).await).await.unwrap();
     assert_eq!(crashes(&service), 1);
 
-    let without_key = client.call(async |node| node.strike(Bug::Abort).timeout(PATIENCE).retries(100).await);
+    let without_key =
+        client.call(async |node| node.strike(Bug::Abort).timeout(WAIT_TIMEOUT).retries(100).await);
     assert_eq!(without_key.await.unwrap_err().code(), ErrorCode::Crash);
     assert_eq!(crashes_beyond(&service, 1).await, 2);
 }
@@ -291,7 +292,7 @@ async fn failing_timers_are_named_and_kept(network: &Network, ids: &[&str]) {
     client.call(async |node| node.cancel_alarm(Bug::Fail).retries(100).await).await.unwrap();
     until_counted(2).await;
 
-    service.variables.insert(MENDED, "1".to_owned());
+    service.variables.insert(FIXED_VARIABLE, "1".to_owned());
     for id in ids {
         service.stop(id).await;
         service.start(id, &ids.join(","));

@@ -22,8 +22,8 @@ use crate::{
     nodes,
     service::Service,
     support::{
-        CLIENT_PASSWORD, PATIENCE, PROGRAM, Program, Server, append_to, command, free_port, signal_process,
-        until, until_logged, write_script,
+        CLIENT_PASSWORD, PROGRAM, Program, Server, WAIT_TIMEOUT, append_to, command, free_port,
+        signal_process, until, until_logged, write_script,
     },
 };
 
@@ -549,7 +549,7 @@ async fn fill_with_polls(transport: Transport, node: &str) {
     let freed =
         until("there is room", async || (gateway.post("/collect", &glance).await.0 == 200).then_some(()));
 
-    timeout(PATIENCE / 2, freed).await.expect("the calls end long before their timeout");
+    timeout(WAIT_TIMEOUT / 2, freed).await.expect("the calls end long before their timeout");
 }
 
 async fn surplus_connections_and_slow_bodies_are_refused(transport: Transport) {
@@ -574,7 +574,7 @@ async fn surplus_connections_and_slow_bodies_are_refused(transport: Transport) {
         .unwrap();
 
     let mut response = String::new();
-    timeout(PATIENCE, idle[0].read_to_string(&mut response)).await.unwrap().unwrap();
+    timeout(WAIT_TIMEOUT, idle[0].read_to_string(&mut response)).await.unwrap().unwrap();
 
     assert!(response.starts_with("HTTP/1.1 408"), "{response}");
     assert_eq!(gateway.field("/total", "", "total").await, 0);

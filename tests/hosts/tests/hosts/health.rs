@@ -16,7 +16,7 @@ use crate::{
     service::{Service, THREE, increment},
     slow_link::Link,
     support::{
-        CLIENT_PASSWORD, CONFIGURATION, PATIENCE, Server, client_options, empty_directory, free_port,
+        CLIENT_PASSWORD, CONFIGURATION, Server, WAIT_TIMEOUT, client_options, empty_directory, free_port,
         signal_process, until, until_logged,
     },
 };
@@ -229,7 +229,7 @@ async fn no_request_is_lost_or_doubled_when_a_host_leaves_a_lame_duck() {
     service.variables.insert("NATS_URL", second.url.clone());
     service.until_healthy().await;
 
-    let client = client_options().request_timeout(Some(PATIENCE)).connect(&first.url).await.unwrap();
+    let client = client_options().request_timeout(Some(WAIT_TIMEOUT)).connect(&first.url).await.unwrap();
     let requests = (0..REQUESTS).map(async |number| {
         sleep(Duration::from_millis(5 * number)).await;
         if number == 50 {

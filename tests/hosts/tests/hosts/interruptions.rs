@@ -15,7 +15,7 @@ use crate::{
     gateway::{Gateway, service_of},
     network::{Network, Transport},
     service::Service,
-    support::{CONFIGURATION, PATIENCE, Server, until},
+    support::{CONFIGURATION, Server, WAIT_TIMEOUT, until},
 };
 
 trials![
@@ -125,7 +125,7 @@ async fn restart_under_polls(node: &str, seconds: u64) {
         gateway.post("/queue", ""),
         curl(gateway.port, "/queue", &["-d{}", "-HIdempotency-Key:a"]),
         timeout(
-            PATIENCE,
+            WAIT_TIMEOUT,
             client.call(async |desk| desk.queue().timeout(FOR_EVER).at_most_once().retries(20).await)
         ),
         restart,
@@ -150,7 +150,7 @@ async fn a_call_without_a_key_ends_after_a_restart_of_nats() {
     let ((status, body), typed, ()) = join!(
         gateway.post("/increment_slowly", r#"{"millis":3600000}"#),
         timeout(
-            PATIENCE,
+            WAIT_TIMEOUT,
             client.call(async |store| store.increment_slowly(3_600_000).timeout(FOR_EVER).await)
         ),
         restart,
@@ -173,7 +173,7 @@ async fn the_gateway_does_not_retry_the_error_of_a_handler(transport: Transport)
 
         let client = Client::<Desk>::of(&service).await;
         let error =
-            client.call(async |desk| desk.refuse().timeout(PATIENCE).retries(2).await).await.unwrap_err();
+            client.call(async |desk| desk.refuse().timeout(WAIT_TIMEOUT).retries(2).await).await.unwrap_err();
         assert!(error.text() == "4" && error.fields().is_empty(), "{error:?}");
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     network::{Network, Transport},
     nodes,
     service::Service,
-    support::{PATIENCE, until, until_logged},
+    support::{WAIT_TIMEOUT, until, until_logged},
 };
 
 trials![
@@ -85,7 +85,7 @@ async fn start(network: &Network, program: &str, id: &str) -> Service {
 }
 
 async fn relay(shop: &Client<Shop>, to: &'static str, bytes: usize, wait: Duration) -> Result<()> {
-    shop.call(async move |shop| shop.relay(to.into(), bytes, wait).timeout(PATIENCE).await).await
+    shop.call(async move |shop| shop.relay(to.into(), bytes, wait).timeout(WAIT_TIMEOUT).await).await
 }
 
 async fn work(shop: &Client<Shop>, bank: &Client<Bank>) -> Result<()> {
@@ -109,7 +109,7 @@ async fn a_call_to_an_outsider_is_refused_with_its_name(transport: Transport) {
         for (to, bytes) in
             [("bank0", 0), ("bank0", 200_000), ("lin-kv", 0), ("n9", 0), ("a.b", 0), ("a *", 0)]
         {
-            let error = relay(&shop, to, bytes, PATIENCE).await.unwrap_err();
+            let error = relay(&shop, to, bytes, WAIT_TIMEOUT).await.unwrap_err();
             assert!(
                 error.code() == ErrorCode::NodeNotFound && error.text().contains(to),
                 "{program}: {error}"
@@ -133,7 +133,7 @@ async fn an_unlisted_node_is_reached_and_is_no_outsider_while_it_is_down(transpo
     service.stop("n1").await;
     let shop = Client::of(&service).await;
     for to in ["n2", "n3"].repeat(5) {
-        relay(&shop, to, 0, PATIENCE).await.unwrap();
+        relay(&shop, to, 0, WAIT_TIMEOUT).await.unwrap();
     }
 
     service.stop("n3").await;

@@ -11,7 +11,7 @@ use crate::{
     connection::Connection,
     network::{Network, Transport},
     service::Service,
-    support::{CONFIGURATION, NODE_PASSWORD, PATIENCE, client_options, until, until_logged},
+    support::{CONFIGURATION, NODE_PASSWORD, WAIT_TIMEOUT, client_options, until, until_logged},
 };
 
 trials![
@@ -124,7 +124,7 @@ async fn an_empty_payload_is_a_request_without_fields(transport: Transport) {
 async fn an_error_has_the_headers_of_the_service_api() {
     let error = async |mirror: &Mirror, text: &str| {
         let fields = json!({"code": 22, "text": text}).to_string();
-        let request = Request::new().payload(fields.into()).timeout(Some(PATIENCE));
+        let request = Request::new().payload(fields.into()).timeout(Some(WAIT_TIMEOUT));
         let reply = mirror.nats_client().await.send_request("request.error", request).await.unwrap();
 
         assert_eq!(serde_json::from_slice::<Value>(&reply.payload).unwrap()["text"], text);

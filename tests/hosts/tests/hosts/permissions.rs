@@ -9,7 +9,7 @@ use crate::{
     network::{Network, Transport},
     nodes::{self, Store},
     service::{Service, increment},
-    support::{CONFIGURATION, PATIENCE, Server},
+    support::{CONFIGURATION, Server, WAIT_TIMEOUT},
 };
 
 trials![
@@ -79,7 +79,7 @@ async fn calls_without_retries_find_their_subject_and_run_once() {
 
     let calls = client.call(async |store| {
         store.increment_silently();
-        try_join_all((0..300).map(|_| store.increment().timeout(PATIENCE))).await
+        try_join_all((0..300).map(|_| store.increment().timeout(WAIT_TIMEOUT))).await
     });
     assert_eq!(calls.await.unwrap(), (2..302).collect::<Vec<_>>());
 }

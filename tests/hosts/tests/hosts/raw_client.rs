@@ -7,7 +7,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::support::{PATIENCE, Server};
+use crate::support::{Server, WAIT_TIMEOUT};
 
 pub(crate) struct RawClient {
     stream: BufReader<TcpStream>,
@@ -86,7 +86,7 @@ impl RawClient {
     pub(crate) async fn next(&mut self) -> Publication {
         loop {
             let mut line = String::new();
-            let bytes = timeout(PATIENCE, self.stream.read_line(&mut line)).await.unwrap().unwrap();
+            let bytes = timeout(WAIT_TIMEOUT, self.stream.read_line(&mut line)).await.unwrap().unwrap();
             assert_ne!(bytes, 0, "the server has closed the connection");
 
             match line.split_ascii_whitespace().collect::<Vec<_>>()[..] {

@@ -19,7 +19,7 @@ use crate::{
     nodes::{self, Store},
     slow_link::Link,
     support::{
-        CLIENT_PASSWORD, HOST_PROGRAM, NODE_PASSWORD, OPERATOR_PASSWORD, PATIENCE, PROGRAM, Program,
+        CLIENT_PASSWORD, HOST_PROGRAM, NODE_PASSWORD, OPERATOR_PASSWORD, PROGRAM, Program, WAIT_TIMEOUT,
         after_shell, append_to, command, until, until_logged, write_script,
     },
 };
@@ -193,7 +193,7 @@ impl Service {
     /// Returns the output of a command, or all that it has said if it fails.
     pub(crate) async fn operate(&self, arguments: &[&str]) -> Result<String, String> {
         let output = tokio::process::Command::from(self.operator(arguments)).kill_on_drop(true).output();
-        let output = timeout(PATIENCE, output).await.expect("the command ends").unwrap();
+        let output = timeout(WAIT_TIMEOUT, output).await.expect("the command ends").unwrap();
         let [out, err] = [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
 
         if output.status.success() { Ok(out) } else { Err(out + &err) }

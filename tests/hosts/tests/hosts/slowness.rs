@@ -7,7 +7,7 @@ use crate::{
     nodes,
     service::{Service, increment, other_than},
     slow_link::Link,
-    support::{PATIENCE, Program, Server, until, until_logged},
+    support::{Program, Server, WAIT_TIMEOUT, until, until_logged},
 };
 
 trials![
@@ -98,8 +98,8 @@ async fn a_reply_may_take_seconds_to_arrive(transport: Transport) {
 
     let client = service.client().await;
     let text = client.call(async |store| {
-        store.fill(1, 2_500_000).timeout(PATIENCE).await?;
-        store.text(1).timeout(PATIENCE).await
+        store.fill(1, 2_500_000).timeout(WAIT_TIMEOUT).await?;
+        store.text(1).timeout(WAIT_TIMEOUT).await
     });
     assert_eq!(text.await.unwrap().unwrap().len(), 2_500_000);
 }

@@ -30,7 +30,7 @@ pub(crate) const OTHER_PASSWORD: &str = "654321";
 pub(crate) const OPERATOR_PASSWORD: &str = "7e7e7e";
 
 /// The timeout for anything that a test waits for. Only a failing test waits this long.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Ends with the test.
 pub(crate) struct Program(pub(crate) Child);
@@ -126,7 +126,7 @@ impl Server {
         self.program.as_ref().unwrap().signal("HUP");
 
         while reloads() == before {
-            assert!(began.elapsed() < PATIENCE, "{}", log());
+            assert!(began.elapsed() < WAIT_TIMEOUT, "{}", log());
             thread::sleep(Duration::from_millis(10));
         }
     }
@@ -230,7 +230,7 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
             return value;
         }
 
-        assert!(began.elapsed() < PATIENCE, "it never happens that {what}");
+        assert!(began.elapsed() < WAIT_TIMEOUT, "it never happens that {what}");
 
         // Many checks start a process.
         sleep((began.elapsed() / 8).clamp(Duration::from_millis(50), Duration::from_millis(250))).await;

@@ -15,7 +15,7 @@ use crate::{
     network::{Network, Transport},
     nodes,
     service::Service,
-    support::{PATIENCE, signal_process},
+    support::{WAIT_TIMEOUT, signal_process},
 };
 
 trials![
@@ -73,7 +73,7 @@ async fn waits_continue_after_a_failover_without_their_timeout(transport: Transp
         service.kill(&service.until_healthy().await);
         client.call(async |node| node.post(WAITERS).await).await.unwrap();
     };
-    let (letters, ()) = join!(timeout(PATIENCE, join_all((0..WAITERS).map(collect))), post);
+    let (letters, ()) = join!(timeout(WAIT_TIMEOUT, join_all((0..WAITERS).map(collect))), post);
 
     let mut letters: Vec<_> = letters.unwrap().into_iter().filter_map(Result::unwrap).collect();
     letters.sort_unstable();
@@ -90,7 +90,7 @@ async fn unfinished_calls_leave_room_for_another_function(transport: Transport) 
     }
 
     let post = client.call(async |node| node.post(1).await);
-    timeout(PATIENCE, post).await.unwrap().unwrap();
+    timeout(WAIT_TIMEOUT, post).await.unwrap().unwrap();
 }
 
 async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write(transport: Transport) {
@@ -103,9 +103,9 @@ async fn soak_more_waits_than_a_client_runs_leave_room_for_its_write(transport: 
     assert!(waits.iter_mut().all(|wait| unconstrained(wait).now_or_never().is_none()));
 
     let post = client.call(async |node| node.post(MANY).await);
-    timeout(PATIENCE, post).await.unwrap().unwrap();
+    timeout(WAIT_TIMEOUT, post).await.unwrap().unwrap();
 
-    let letters = timeout(PATIENCE, join_all(waits)).await.unwrap();
+    let letters = timeout(WAIT_TIMEOUT, join_all(waits)).await.unwrap();
     assert!(letters.into_iter().all(|letter| letter.unwrap().is_some()));
 }
 
@@ -127,6 +127,6 @@ async fn soak_a_wait_of_30_s_ends_after_a_late_crash(transport: Transport) {
         signal_process(&service.hosts[&service.until_healthy().await].child(), "KILL");
     };
 
-    let (letter, ()) = join!(timeout(2 * WAIT + PATIENCE, collect), crash);
+    let (letter, ()) = join!(timeout(2 * WAIT + WAIT_TIMEOUT, collect), crash);
     assert_eq!(letter.unwrap().unwrap(), None);
 }

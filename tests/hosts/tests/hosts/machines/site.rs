@@ -23,7 +23,7 @@ use crate::{
 
 pub(super) const MACHINES: [&str; 4] = ["n1", "n2", "n3", "n4"];
 /// The load on a healthy service before each fault.
-const CALM: Duration = Duration::from_secs(2);
+const HEALTHY_TIME: Duration = Duration::from_secs(2);
 const SILENCE: Duration = Duration::from_secs(12);
 
 pub(super) struct Site {
@@ -103,7 +103,7 @@ impl Site {
             let leader = self.calm("a leader is killed").await;
             self.service.kill(&leader);
 
-            sleep(CALM).await;
+            sleep(HEALTHY_TIME).await;
             self.service.start(&leader, "n1,n2,n3");
         }
 
@@ -118,7 +118,7 @@ impl Site {
         if self.transport == Transport::Nats {
             self.calm("a NATS server is killed").await;
             self.servers.remove("n2");
-            sleep(CALM).await;
+            sleep(HEALTHY_TIME).await;
             self.start_server("n2");
         }
 
@@ -156,7 +156,7 @@ impl Site {
     /// Returns the leader, after some time of health.
     pub(super) async fn calm(&self, next: &str) -> String {
         self.service.until_healthy().await;
-        sleep(CALM).await;
+        sleep(HEALTHY_TIME).await;
 
         self.begin(next);
         self.service.until_healthy().await
@@ -196,7 +196,7 @@ impl Site {
             self.service.change_folders(command, &[]);
 
             until("the hosts use the new files", async || (THREE.map(uses) == expected).then_some(())).await;
-            sleep(CALM).await;
+            sleep(HEALTHY_TIME).await;
             self.service.until_healthy().await;
         }
         load.longest_gap(began)

@@ -33,7 +33,7 @@ use crate::{
     network::{Network, Transport},
     nodes,
     service::Service,
-    support::{PATIENCE, free_port, until},
+    support::{WAIT_TIMEOUT, free_port, until},
 };
 
 trials![
@@ -296,7 +296,11 @@ impl Site {
         self.last_served.set(repaired);
 
         while !self.check_health(is_of_one_client, case).await || self.last_served.get() == repaired {
-            assert!(repaired.elapsed() < PATIENCE, "{case}: {:?}", self.service.operate(&["status"]).await);
+            assert!(
+                repaired.elapsed() < WAIT_TIMEOUT,
+                "{case}: {:?}",
+                self.service.operate(&["status"]).await
+            );
             sleep(PAUSE).await;
         }
     }

@@ -1,4 +1,4 @@
-//! No key or string in users' data is special to storage, replication, the gateway, backups or exports.
+//! Tests that no key or string in users' data is special to storage, replication, the gateway, backups or exports.
 
 use std::{env, fs};
 

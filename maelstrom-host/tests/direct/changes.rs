@@ -1,4 +1,4 @@
-//! Folders change while the service runs, and no call fails or counts twice.
+//! Tests that folders change while the service runs, and no call fails or counts twice.
 
 use std::fs;
 

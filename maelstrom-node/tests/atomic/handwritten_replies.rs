@@ -1,4 +1,5 @@
-//! A payload with an `in_reply_to` leaves an atomic node only as the answer to a request that its `#[fallback]` has received.
+//! Tests that a payload with an `in_reply_to` leaves an atomic node only as the answer to a request that its `#[fallback]`
+//! has received.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! `DurableTimers::at` refuses a delay.
+//! Tests that `DurableTimers::at` refuses a delay.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Typed maps in the storage behave like a `BTreeMap`, and write only what changes.
+//! Tests that typed maps in the storage behave like a `BTreeMap`, and write only what changes.
 
 use std::{
     cell::Cell,

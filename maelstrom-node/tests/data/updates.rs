@@ -1,4 +1,4 @@
-//! `KeyValue::update` compares with the value as it was read.
+//! Tests that `KeyValue::update` compares with the value as it was read.
 
 use std::collections::HashSet;
 

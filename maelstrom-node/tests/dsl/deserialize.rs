@@ -1,4 +1,4 @@
-//! With `derive(Deserialize)`, a payload enum reads what it writes, and what the dispatch reads.
+//! Tests that with `derive(Deserialize)`, a payload enum reads what it writes, and what the dispatch reads.
 
 #![deny(unused_imports)]
 

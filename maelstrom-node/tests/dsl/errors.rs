@@ -1,4 +1,4 @@
-//! An `Err` is an error reply, however its type is spelt.
+//! Tests that an `Err` is an error reply, however its type is spelt.
 
 use std::{error::Error as StdError, fmt, num::ParseIntError};
 

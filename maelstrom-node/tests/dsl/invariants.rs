@@ -1,4 +1,4 @@
-//! When `#[invariant]` is checked, and what its failure says.
+//! Tests of when `#[invariant]` is checked, and what its failure says.
 
 use std::{cell::Cell, collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Under `TestNode`, a node gets its own requests unless the test answers them.
+//! Tests that under `TestNode`, a node gets its own requests unless the test answers them.
 
 use std::time::Duration;
 

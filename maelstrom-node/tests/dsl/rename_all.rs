@@ -1,4 +1,4 @@
-//! `rename_all` spells the fields of messages as serde spells the fields of a struct.
+//! Tests that `rename_all` spells the fields of messages as serde spells the fields of a struct.
 
 use maelstrom::testing::json;
 

@@ -1,4 +1,4 @@
-//! A retry never claims that nothing happened when something may have.
+//! Tests that a retry never claims that nothing happened when something may have.
 
 use maelstrom::{
     Backoff, Context, Result,

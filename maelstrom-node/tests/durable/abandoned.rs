@@ -1,4 +1,4 @@
-//! A start that abandons stored data and begins something new is refused. A rollback is not.
+//! Tests that a start that abandons stored data and begins something new is refused. A rollback is not.
 
 use std::{collections::BTreeSet, time::Duration};
 

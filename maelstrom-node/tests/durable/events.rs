@@ -1,4 +1,5 @@
-//! Events without a delay are stored with the reply of the handler that has caused them. `CASES` sets the number of generated cases.
+//! Tests that events without a delay are stored with the reply of the handler that has caused them. `CASES` sets the number
+//! of generated cases.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! A reliable message whose write is refused stops a node that is not `atomic` once, and then waits for another program.
+//! Tests that a reliable message whose write is refused stops a node that is not `atomic` once, and then waits for another
+//! program.
 
 use std::{collections::BTreeMap, time::Duration};
 

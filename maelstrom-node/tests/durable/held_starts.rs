@@ -1,4 +1,4 @@
-//! A start that is refused stores nothing, whatever its `async` `#[init]` does.
+//! Tests that a start that is refused stores nothing, whatever its `async` `#[init]` does.
 
 use std::{cell::RefCell, time::Duration};
 

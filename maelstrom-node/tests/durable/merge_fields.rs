@@ -1,4 +1,4 @@
-//! The fields of a `Merge` struct in a durable gossiped field follow the rule of abandoned data.
+//! Tests that the fields of a `Merge` struct in a durable gossiped field follow the rule of abandoned data.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A start runs the migrations above the stored version in order, and stores all of their writes or none.
+//! Tests that a start runs the migrations above the stored version in order, and stores all of their writes or none.
 
 use std::cell::Cell;
 

@@ -1,4 +1,4 @@
-//! A handler with `&self` and the context stores its reply, unless no copy of its request could have an effect.
+//! Tests that a handler with `&self` and the context stores its reply, unless no copy of its request could have an effect.
 
 use std::cell::RefCell;
 

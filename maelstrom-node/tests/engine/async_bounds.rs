@@ -1,4 +1,4 @@
-//! Pending tasks and calls use bounded resources, and do not block each other.
+//! Tests that pending tasks and calls use bounded resources, and do not block each other.
 
 use std::{
     cell::{Cell, RefCell},

@@ -1,4 +1,4 @@
-//! No key or string in users' data is special to the runtime.
+//! Tests that no key or string in users' data is special to the runtime.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Messages to others are delayed until the cluster is up.
+//! Tests that messages to others are delayed until the cluster is up.
 
 use std::time::Duration;
 

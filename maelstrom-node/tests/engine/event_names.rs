@@ -1,4 +1,4 @@
-//! The name by which a warning, a notice or a host knows an event is the name that the options of a test accept.
+//! Tests that the name by which a warning, a notice or a host knows an event is the name that the options of a test accept.
 
 #![allow(
     non_snake_case,

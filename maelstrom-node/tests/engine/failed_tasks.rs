@@ -1,4 +1,4 @@
-//! What the log says about a task, a timer or an event that has failed.
+//! Tests of what the log says about a task, a timer or an event that has failed.
 
 use std::{panic::Location, time::Duration};
 

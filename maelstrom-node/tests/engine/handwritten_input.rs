@@ -1,4 +1,4 @@
-//! What a node logs about the lines that people type, or copy from the pages of the challenges.
+//! Tests of what a node logs about the lines that people type, or copy from the pages of the challenges.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Hints about likely mistakes are logged once, and not for correct code.
+//! Tests that hints about likely mistakes are logged once, and not for correct code.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Error 11 frees an idempotency key only if its handler has had no effect.
+//! Tests that error 11 frees an idempotency key only if its handler has had no effect.
 
 use std::{collections::BTreeSet, future::poll_fn, task::Poll, time::Duration};
 

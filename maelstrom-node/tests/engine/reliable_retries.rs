@@ -1,4 +1,4 @@
-//! A reliable message whose handler returns `temporarily-unavailable (11)` is delivered again.
+//! Tests that a reliable message whose handler returns `temporarily-unavailable (11)` is delivered again.
 
 use std::time::Duration;
 

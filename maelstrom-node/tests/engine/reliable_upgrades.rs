@@ -1,4 +1,4 @@
-//! A reliable message that its receiver's program can't take waits for one that can.
+//! Tests that a reliable message that its receiver's program can't take waits for one that can.
 
 use std::time::Duration;
 

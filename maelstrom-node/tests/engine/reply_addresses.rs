@@ -1,4 +1,5 @@
-//! The runtime addresses and numbers its replies as `Message::into_next_reply` does, although it does not call that method.
+//! Tests that the runtime addresses and numbers its replies as `Message::into_next_reply` does, although it does not call
+//! that method.
 
 use maelstrom::{Error, RawMessage, Result};
 use proptest::prelude::*;

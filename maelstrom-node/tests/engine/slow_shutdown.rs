@@ -1,4 +1,4 @@
-//! A `#[shutdown]` that overruns its second does not keep the later ones from running.
+//! Tests that a `#[shutdown]` that overruns its second does not keep the later ones from running.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A removal brings nothing back, and `on_change` can tell what it has removed.
+//! Tests that a removal brings nothing back, and `on_change` can tell what it has removed.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

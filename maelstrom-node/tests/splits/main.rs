@@ -1,5 +1,5 @@
-//! The file that a handler is in does not matter. `generate.rs` writes nodes whose handlers are spread over modules in different ways.
-//! The same callers have to compile in each layout, and to produce the same messages.
+//! Tests that the file that a handler is in does not matter. `generate.rs` writes nodes whose handlers are spread over
+//! modules in different ways. The same callers have to compile in each layout, and to produce the same messages.
 
 use std::{collections::BTreeSet, time::Duration};
 

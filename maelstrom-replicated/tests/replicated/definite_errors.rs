@@ -1,4 +1,4 @@
-//! A derived test finds a definite error that has changed data, in a bare node and in a replicated one.
+//! Tests that a derived test finds a definite error that has changed data, in a bare node and in a replicated one.
 
 use maelstrom::{Durable, Error, Result};
 use maelstrom_replicated::Replicated;

@@ -1,4 +1,4 @@
-//! The derived test of an upgrade also rolls members back.
+//! Tests that the derived test of an upgrade also rolls members back.
 
 use maelstrom::{DurableMap, Node};
 use maelstrom_replicated::Replicated;

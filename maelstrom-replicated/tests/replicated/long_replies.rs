@@ -1,4 +1,4 @@
-//! Each request gets its reply or one error, however large the replies of its batch are.
+//! Tests that each request gets its reply or one error, however large the replies of its batch are.
 
 use std::collections::BTreeMap;
 

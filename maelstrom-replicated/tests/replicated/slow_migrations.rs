@@ -1,4 +1,5 @@
-//! A migration runs once on the leader, after which the data is copied and stored. Its duration causes no election.
+//! Tests that a migration runs once on the leader, after which the data is copied and stored. Its duration causes no
+//! election.
 
 use std::{cell::Cell, time::Duration};
 

@@ -1,4 +1,4 @@
-//! A slow disk, link or handler makes the service slow, and nothing worse. All times are virtual.
+//! Tests that a slow disk, link or handler makes the service slow, and nothing worse. All times are virtual.
 
 use maelstrom_admin::{ELECTION_TIMEOUT_MS, Role};
 use serde_json::json;

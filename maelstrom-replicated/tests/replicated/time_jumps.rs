@@ -1,4 +1,4 @@
-//! Jumps of time move the clocks of the service, and not those of Raft.
+//! Tests that jumps of time move the clocks of the service, and not those of Raft.
 
 use std::time::Duration;
 

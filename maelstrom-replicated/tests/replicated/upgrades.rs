@@ -1,4 +1,4 @@
-//! No version of a node rewrites what another has done.
+//! Tests that no version of a node rewrites what another has done.
 
 use maelstrom::{Context, Durable, DurableMap, Error, Result};
 use maelstrom_replicated::__private::Limits;

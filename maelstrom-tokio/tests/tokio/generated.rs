@@ -1,4 +1,4 @@
-//! Generated jobs take the time that they should, and follow from the seed.
+//! Tests that generated jobs take the time that they should, and follow from the seed.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! A search finds each bug of `chitchat` in `docs/case-studies.md`, and the rest passes.
+//! Tests that a search finds each bug of `chitchat` in `docs/case-studies.md`, and the rest passes.
 
 use chitchat_node::{v0_10, v0_11};
 use maelstrom_workbench::{Report, nemesis::Nemesis};

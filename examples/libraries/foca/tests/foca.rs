@@ -1,4 +1,4 @@
-//! A search finds each bug of `foca` in `docs/case-studies.md`, and the rest passes.
+//! Tests that a search finds each bug of `foca` in `docs/case-studies.md`, and the rest passes.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A search finds each bug of `iroh-gossip` in `docs/case-studies.md`, and the versions without it pass.
+//! Tests that a search finds each bug of `iroh-gossip` in `docs/case-studies.md`, and the versions without it pass.
 
 use iroh_gossip_node::{
     v0_35, v0_90,

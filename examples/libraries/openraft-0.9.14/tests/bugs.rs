@@ -1,4 +1,4 @@
-//! The search of the example finds the failure that the manual describes.
+//! Tests that the search of the example finds the failure that the manual describes.
 
 #[path = "../examples/refused-vote/cluster.rs"]
 mod refused_vote;

@@ -1,4 +1,4 @@
-//! The searches of the examples find the failures that the manual describes.
+//! Tests that the searches of the examples find the failures that the manual describes.
 
 #[path = "../examples/no-quorum/cluster.rs"]
 mod no_quorum;

@@ -1,4 +1,4 @@
-//! A search finds the stuck node of `omnipaxos_stuck_node.rs` without a script.
+//! Tests that a search finds the stuck node of `omnipaxos_stuck_node.rs` without a script.
 
 #[path = "../../examples/stuck-node/cluster.rs"]
 mod cluster;

@@ -1,4 +1,4 @@
-//! A search finds the stale read of `raft_stale_read.rs` without a script.
+//! Tests that a search finds the stale read of `raft_stale_read.rs` without a script.
 
 #[path = "../../examples/stale-read/cluster.rs"]
 mod cluster;

@@ -1,4 +1,4 @@
-//! The model checker treats what a node gets from the system like the time and the draws of its context.
+//! Tests that the model checker treats what a node gets from the system like the time and the draws of its context.
 
 use std::{
     collections::HashSet,

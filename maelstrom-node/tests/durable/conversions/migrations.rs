@@ -1,4 +1,4 @@
-//! In any order of upgrades and rollbacks, a version serves the data of its fields or refuses to start.
+//! Tests that in any order of upgrades and rollbacks, a version serves the data of its fields or refuses to start.
 
 use maelstrom::{Context, Durable, DurableMap, Part, Result, storage::Snapshot};
 use serde_json::json;

@@ -1,4 +1,5 @@
-//! A key that its caller has chosen holds for the node's `idempotency_ttl`. The runtime's unit tests cover full tables.
+//! Tests that a key that its caller has chosen holds for the node's `idempotency_ttl`. The runtime's unit tests cover full
+//! tables.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Once a keyed call is answered, no copy of it has an effect, even if its handler writes only sometimes.
+//! Tests that once a keyed call is answered, no copy of it has an effect, even if its handler writes only sometimes.
 
 use maelstrom::{
     Context, Error, Result,

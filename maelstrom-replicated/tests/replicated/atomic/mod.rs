@@ -1,4 +1,4 @@
-//! No request restarts a replicated atomic node, and its waiting calls outlive a leader.
+//! Tests that no request restarts a replicated atomic node, and its waiting calls outlive a leader.
 //!
 //! The modules test the promises of `atomic` on generated inputs, both bare and replicated. `CASES` sets the number of cases.
 

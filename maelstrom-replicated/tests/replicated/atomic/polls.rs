@@ -1,4 +1,4 @@
-//! Polls that change nothing cost a few tests of conditions each, and no change goes unnoticed.
+//! Tests that polls that change nothing cost a few tests of conditions each, and no change goes unnoticed.
 
 use std::{cell::Cell, time::Duration};
 

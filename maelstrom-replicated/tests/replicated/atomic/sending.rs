@@ -1,4 +1,4 @@
-//! Whatever JSON a handler sends, it arrives as data or fails that handler. No other request notices.
+//! Tests that whatever JSON a handler sends, it arrives as data or fails that handler. No other request notices.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A timer that keeps setting itself for the past holds up no other timer, no task and no request.
+//! Tests that a timer that keeps setting itself for the past holds up no other timer, no task and no request.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A service refuses the same starts as a bare node.
+//! Tests that a service refuses the same starts as a bare node.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! Whatever bytes a client publishes, they act only as that client's request.
+//! Tests that whatever bytes a client publishes, they act only as that client's request.
 //!
 //! `CASES` is the number of generated messages in each test, and `FIRST_CASE` the seed of the first.
 

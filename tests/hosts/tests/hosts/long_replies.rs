@@ -1,4 +1,4 @@
-//! A reply of any size gets its answer or one error.
+//! Tests that a reply of any size gets its answer or one error.
 
 use std::{fs, time::Duration};
 

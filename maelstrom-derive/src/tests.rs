@@ -26,6 +26,7 @@ fn expand_with(arguments: &str, source: &str) -> String {
 fn the_readme_shows_parts_of_the_dispatch() {
     let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md"))
         .expect("it is in a clone");
+    let (_, readme) = readme.split_once("## Declare a node").expect("the README has this heading");
     let between = |start: &str, end: &str| {
         let (_, rest) = readme.split_once(start).expect(start);
         rest.split_once(end).expect(end).0

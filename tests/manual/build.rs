@@ -1,6 +1,6 @@
 //! Extracts the Rust blocks of each page into one source file, which `tests/manual/examples.rs` includes.
 //!
-//! Doctests compile each block alone, so a page would have to repeat its node in hidden lines, which a forge shows.
+//! Doctests compile each block alone, so a page would have to repeat its node in hidden lines, which GitHub shows.
 
 use std::{env, fs, io, path::Path};
 
@@ -13,14 +13,50 @@ fn main() -> io::Result<()> {
     }
 
     write_shops(Path::new(&output))?;
+    write_async_tutorial(Path::new(&output))?;
     write_macro_examples(Path::new(&output))?;
-
-    let readme = fs::read_to_string("../../README.md")?;
-    fs::write(Path::new(&output).join("README-with-count.rs"), node_with_count(&readme))?;
-    fs::write(Path::new(&output).join("README-with-bug.rs"), node_with_bug(&readme))
+    write_readme(Path::new(&output))
 }
 
-/// Writes the example in the comment of each macro. Their own crate can't run them, because it does not depend on `maelstrom`.
+/// Writes the README's two programs, and the variants of the second program that its text describes.
+fn write_readme(output: &Path) -> io::Result<()> {
+    let readme = fs::read_to_string("../../README.md")?;
+    let start = readme.find("## Declare a node").expect("README.md has this heading");
+    let (echo, rest) = readme.split_at(start);
+
+    // The blank lines preserve the page's line numbers.
+    let broadcast = "\n".repeat(echo.lines().count()) + rest;
+
+    fs::write(output.join("README-echo.rs"), rust_of(echo))?;
+    fs::write(output.join("README.md"), rust_of(&broadcast))?;
+    fs::write(output.join("README-with-count.rs"), node_with_count(&broadcast))?;
+    fs::write(output.join("README-with-bug.rs"), node_with_bug(&broadcast))
+}
+
+/// Writes each program that a reader of the async tutorial builds. In the last one, the second file is an inline module.
+fn write_async_tutorial(output: &Path) -> io::Result<()> {
+    const PAGE: &str = "docs/async-tutorial.md";
+
+    let page = fs::read_to_string(Path::new("../..").join(PAGE))?;
+    let blocks: Vec<&str> = page.split("```").filter_map(|block| block.strip_prefix("rust\n")).collect();
+    let [with_peers, with_store, logs, module, annotation] = blocks[..] else {
+        panic!("{PAGE} does not have the five expected Rust blocks")
+    };
+
+    let moved = module.split_once("impl Logs {\n").and_then(|(_, rest)| rest.strip_suffix("}\n"));
+    let moved = moved.expect("the module ends with a block of handlers");
+    assert!(logs.contains(moved), "{PAGE}: the module's handlers differ from those of the node");
+
+    let annotation = annotation.replace("mod commits;", &format!("mod commits {{\n{module}}}"));
+    let split = logs.replace(moved, "").replace("#[maelstrom::node]\n", &annotation);
+
+    fs::write(output.join("counter-with-peers.rs"), with_peers)?;
+    fs::write(output.join("counter-with-store.rs"), with_store)?;
+    fs::write(output.join("logs-in-one-file.rs"), logs)?;
+    fs::write(output.join(PAGE), split)
+}
+
+/// Writes the example in the comment of each macro. The macro crate can't run these examples, because it does not depend on `maelstrom`.
 fn write_macro_examples(output: &Path) -> io::Result<()> {
     const SOURCE: &str = "../../maelstrom-derive/src/lib.rs";
 
@@ -39,7 +75,7 @@ fn write_macro_examples(output: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Plants the bug that the README describes. Its test then has to fail, so that becomes a plain function.
+/// Plants the bug that the README describes. Its test then has to fail, so the test becomes a plain function.
 fn node_with_bug(readme: &str) -> String {
     let bug = readme.split('`').find(|code| code.starts_with("self.seen = "));
     let bug = bug.expect("README.md describes a bug in `merge`");
@@ -59,15 +95,15 @@ fn write_shops(output: &Path) -> io::Result<()> {
     let main = TEMPLATE.find("fn main").expect("the template is a program");
     let with_timer = [node, &TEMPLATE[main..]].join("\n");
     let with_invariant = insert_below(&with_timer, "impl Shop {", invariant);
-    let mended = insert_below(&with_invariant, "fn reserve(", remedy);
+    let fixed = insert_below(&with_invariant, "fn reserve(", remedy);
 
-    for (index, source) in [&with_timer, &with_invariant, &mended].into_iter().enumerate() {
+    for (index, source) in [&with_timer, &with_invariant, &fixed].into_iter().enumerate() {
         fs::write(output.join(format!("shop-{index}.rs")), source)?;
     }
 
-    // Its tests have to fail, so they become plain functions.
+    // The tests of the shop with the bug have to fail, so they become plain functions.
     fs::write(output.join("shop-with-bug.rs"), with_invariant.replace("#[test]\n", ""))?;
-    fs::write(output.join(PAGE), mended)
+    fs::write(output.join(PAGE), fixed)
 }
 
 /// Inserts lines below the first line that has this text.
@@ -78,7 +114,7 @@ fn insert_below(source: &str, text: &str, lines: &str) -> String {
     source.replacen(line, &[line, lines].concat(), 1)
 }
 
-/// Adds the README's method `count` to its first node, as a reader is told to.
+/// Adds the README's method `count` to its broadcast node, as a reader is told to.
 fn node_with_count(readme: &str) -> String {
     let block_with = |text: &str| {
         let mut blocks = readme.split("```").skip(1).step_by(2);
@@ -97,7 +133,7 @@ fn extract(source: &Path, target: &Path) -> io::Result<()> {
         for entry in fs::read_dir(source)? {
             let entry = entry?;
 
-            // Such as `._README.md` of macOS, which is no text.
+            // Skips hidden files, such as macOS's `._README.md`, which is not text.
             if !entry.file_name().to_string_lossy().starts_with('.') {
                 extract(&entry.path(), &target.join(entry.file_name()))?;
             }

@@ -10,6 +10,20 @@ macro_rules! page {
     };
 }
 
+mod readme_echo {
+    use maelstrom::testing::{TestNode, json};
+
+    page!("README-echo.rs");
+
+    #[test]
+    fn the_node_replies_as_on_the_page() {
+        let mut node = TestNode::<Echo>::new("n1", ["n1"]);
+        let reply = node.request(json!({"type": "echo", "echo": "hi"})).unwrap();
+
+        assert_eq!(reply, json!({"type": "echo_ok", "echo": "hi"}));
+    }
+}
+
 mod readme {
     page!("README.md");
 
@@ -160,6 +174,86 @@ mod tutorial {
         let cluster = || Simulation::<Converging>::new(workload::Broadcast);
         cluster().nemesis(Nemesis::partitions()).rate(10.0).seeds(0..3).run().assert_valid();
         cluster().nodes(3).every_order(Bounds::default().operations(2).losses(1)).assert_valid();
+    }
+}
+
+mod async_tutorial_with_peers {
+    page!("counter-with-peers.rs");
+
+    #[test]
+    fn the_counter_survives_partitions() {
+        use std::time::Duration;
+
+        use maelstrom_workbench::{Simulation, nemesis::Nemesis, workload};
+
+        Simulation::<Counter>::new(workload::GCounter)
+            .nodes(3)
+            .rate(20.0)
+            .time_limit(Duration::from_secs(10))
+            .nemesis(Nemesis::partitions().interval(Duration::from_secs(3)))
+            .seeds(0..2)
+            .run()
+            .assert_valid();
+    }
+}
+
+mod async_tutorial_with_store {
+    page!("counter-with-store.rs");
+
+    #[test]
+    fn the_counter_survives_partitions() {
+        use std::time::Duration;
+
+        use maelstrom_workbench::{Simulation, nemesis::Nemesis, workload};
+
+        Simulation::<Counter>::new(workload::GCounter)
+            .nodes(3)
+            .rate(20.0)
+            .time_limit(Duration::from_secs(10))
+            .nemesis(Nemesis::partitions().interval(Duration::from_secs(3)))
+            .seeds(0..2)
+            .run()
+            .assert_valid();
+    }
+}
+
+mod async_tutorial_in_one_file {
+    page!("logs-in-one-file.rs");
+
+    #[test]
+    fn the_logs_are_valid() {
+        use std::time::Duration;
+
+        use maelstrom_workbench::{Simulation, workload::Kafka};
+
+        Simulation::<Logs>::new(Kafka::default())
+            .nodes(2)
+            .clients_per_node(2)
+            .rate(100.0)
+            .time_limit(Duration::from_secs(10))
+            .seeds(0..2)
+            .run()
+            .assert_valid();
+    }
+}
+
+mod async_tutorial {
+    page!("docs/async-tutorial.md");
+
+    #[test]
+    fn the_logs_are_valid_after_the_split() {
+        use std::time::Duration;
+
+        use maelstrom_workbench::{Simulation, workload::Kafka};
+
+        Simulation::<Logs>::new(Kafka::default())
+            .nodes(2)
+            .clients_per_node(2)
+            .rate(100.0)
+            .time_limit(Duration::from_secs(10))
+            .seeds(0..2)
+            .run()
+            .assert_valid();
     }
 }
 

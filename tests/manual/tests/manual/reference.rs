@@ -157,7 +157,7 @@ fn the_guide_names_every_strategy() {
     let guide = Page::read("docs/guide/search.md").text;
     let mut names = Vec::new();
 
-    // No search takes a retired one by itself.
+    // A search never chooses a retired strategy by itself, so the guide need not name those.
     let sources = files("maelstrom-workbench/src/timed/strategy", "rs");
     for path in sources.into_iter().filter(|path| !path.ends_with("retired.rs")) {
         let source = fs::read_to_string(root().join(path)).unwrap();

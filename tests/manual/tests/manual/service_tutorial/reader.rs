@@ -1,5 +1,5 @@
-//! Follows the page. It differs from a person in three ways: `maelstrom-host` is already in the `PATH`, the new crate is in a
-//! temporary folder, and the build of its libraries is kept for the next run.
+//! Runs the steps of the service tutorial as a reader would, with three differences: `maelstrom-host` is already in the
+//! `PATH`, the new crate is in a temporary folder, and the build of its libraries is kept for the next run.
 
 use std::{
     env, fs,
@@ -14,14 +14,14 @@ use super::{
 };
 use crate::page::root;
 
-/// It would replace the user's own program. `.ci/install` tests installations.
+/// The install command, which is skipped because it would replace the user's own program. `.ci/install` tests installations.
 const INSTALL: &str = "cargo install --locked --path maelstrom-host";
 /// How long the cluster may take to reach what the page shows.
-const PATIENCE: Duration = Duration::from_secs(300);
+const CLUSTER_TIMEOUT: Duration = Duration::from_secs(300);
 
 pub(super) struct Reader {
     shell: Shell,
-    /// It stays after a failure, with the logs of the hosts.
+    /// The temporary folder. It is kept after a failure, with the logs of the hosts.
     folder: PathBuf,
     edits: usize,
     /// The number of the member that the page calls n1.
@@ -112,7 +112,7 @@ impl Reader {
                 return value;
             }
 
-            assert!(start.elapsed() < PATIENCE, "`{command}` never does what the page shows");
+            assert!(start.elapsed() < CLUSTER_TIMEOUT, "`{command}` never does what the page shows");
             thread::sleep(Duration::from_secs(2));
         }
     }

@@ -1,4 +1,4 @@
-//! A shell in namespaces of its own. So all ports are free, and its processes end with it, also after a panic.
+//! A shell that runs in its own Linux namespaces, so that all ports are free and its processes end with it, even after a panic.
 
 use std::{
     fs,

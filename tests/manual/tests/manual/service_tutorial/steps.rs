@@ -1,4 +1,4 @@
-//! What the blocks of the page tell a reader to do, and to expect.
+//! Parses the code blocks of the service tutorial into the steps to run and the outputs to expect.
 
 pub(super) enum Step {
     /// A Rust block, which `build.rs` has applied to the source.

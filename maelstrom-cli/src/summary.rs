@@ -6,7 +6,7 @@ use maelstrom_check::__private::format;
 pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
     __private::{
-        DiagnosticKind, Telling,
+        DiagnosticKind, StoryExtent,
         html::{OutcomeCounts, describe_stable_latencies},
         results,
     },
@@ -70,7 +70,7 @@ fn add_story(lines: &mut Lines, Outcome { run, diagnosis, .. }: &Outcome) {
     } else if run.has_story() {
         lines.row(
             "steps",
-            &diagnosis.with_statuses.as_ref().unwrap_or(run).told_steps(Telling::Excerpt).join("\n"),
+            &diagnosis.with_statuses.as_ref().unwrap_or(run).told_steps(StoryExtent::Excerpt).join("\n"),
         );
         lines.rows("because", &run.conclusions(&run.reasons()));
     } else {

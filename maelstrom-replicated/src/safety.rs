@@ -29,7 +29,7 @@
 //! and restarted at each `Begin`.
 //!
 //! - **Code:** `Member::run_service` and `Entry::apply_to`.
-//! - **Mistakes:** `InstanceStartsBeforeBegin`, `MisfitBatchCounts`, `DeposedLeaderKeepsInstance`.
+//! - **Mistakes:** `InstanceStartsBeforeBegin`, `MismatchedBatchCounts`, `DeposedLeaderKeepsInstance`.
 //!
 //! # 2. Replies are linearizable
 //! A batch's messages leave after its commit, and batches are committed in order. A batch without writes waits until a majority has

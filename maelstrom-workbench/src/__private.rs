@@ -30,7 +30,7 @@ pub use crate::{
     },
     harness::{
         nemesis::{FaultLog, Lack, Unfit, check_fitness},
-        record::{DiagnosticKind, Lateness, Limit, Telling, TimerState},
+        record::{DiagnosticKind, Lateness, Limit, StoryExtent, TimerState},
         schedule::ScheduleReplay,
     },
     model_check::{

@@ -145,7 +145,7 @@ fn deep_a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walk
     let failure = result.failure.unwrap();
     assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
     assert!(failure.steps.len() <= 30, "{:#?}", failure.steps);
-    // The same trace passes with the rules of the paper.
+    // With the rules of the Raft paper, this trace passes.
     let paper = small_cluster::<Paper>().in_order(&failure.steps.join("\n"));
     assert!(paper.failure.is_none(), "{paper}");
 }

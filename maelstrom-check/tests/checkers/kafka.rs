@@ -471,7 +471,7 @@ fn a_message_is_lost_only_if_a_final_poll_should_have_returned_it() {
 
     let result = judge("kafka", &[sends(0..2), poll(3, first), assign.to_owned(), ended("info")].concat());
     expect![[r#"message 10 of key "k", acknowledged to process 0 at 30 ms with offset 1, was not polled until the end, at 50 ms, but no final poll succeeded that should have returned it"#]].assert_eq(result.explanation().unwrap());
-    expect!["Maelstrom would say invalid: to it a message is lost even if no final poll could have returned it (quirk kafka-unanswered-polls)"].assert_eq(&maelstrom_would(&result).join("\n"));
+    expect!["Maelstrom would say invalid: it counts a message as lost even if no final poll could have returned it (quirk kafka-unanswered-polls)"].assert_eq(&maelstrom_would(&result).join("\n"));
 }
 
 #[test]

@@ -88,7 +88,7 @@ pub(super) fn check_line(sender: &str, line: &[u8]) -> Result<()> {
 
     let Line { src, body } = serde_json::from_slice(line)?;
     if src != sender && !is_inbox(&src) {
-        return Err(Error::abort(format_args!("it is in the name of `{src:.100}`")));
+        return Err(Error::abort(format_args!("it claims to be from `{src:.100}`")));
     }
 
     // A member accepts operators' requests from any sender that is not a client, so the host has to refuse

@@ -200,7 +200,7 @@ impl<R: BufRead> Reader<R> {
 
         if header["format"] != json!(format) {
             return Err(reader.refusal(match format {
-                Format::Backup => "is no backup: it does not begin with the header, in UTF-8",
+                Format::Backup => "is not a backup: it does not begin with the header, in UTF-8",
                 Format::Export => "is not as `export` wrote it: it does not begin with the header, in UTF-8",
             }));
         }
@@ -387,7 +387,7 @@ mod tests {
         let mut file = io::Cursor::new(format!("[{}0]", "0,".repeat(MAX_HEADER_BYTES)));
         let error = Reader::open("file", &mut file).err().unwrap();
 
-        assert!(error.text().contains("is no backup"));
+        assert!(error.text().contains("is not a backup"));
         assert_eq!(file.position(), MAX_HEADER_BYTES as u64);
     }
 

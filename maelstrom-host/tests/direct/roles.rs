@@ -134,7 +134,7 @@ async fn a_member_passes_for_no_other_and_for_no_operator() {
 
     host.until_logged("noted own").await;
     assert_says(&host.log(), "noted passed on");
-    assert_says(&host.log(), "a message of n2 was dropped: it is in the name of `n3`");
+    assert_says(&host.log(), "a message of n2 was dropped: it claims to be from `n3`");
     assert!(!host.log().contains("noted forged"));
 }
 

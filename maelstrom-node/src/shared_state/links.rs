@@ -232,8 +232,8 @@ impl Runtime {
 
         let admission = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
 
-        if let Some(doubt) = admission.doubt {
-            self.warn(format_args!("reliable messages from {sender}: {doubt}"));
+        if let Some(anomaly) = admission.anomaly {
+            self.warn(format_args!("reliable messages from {sender}: {anomaly}"));
         }
 
         let mut acknowledgement = admission.acknowledgement;

@@ -152,7 +152,9 @@ impl Member {
             |reason: &str| Error::precondition_failed(format_args!("no cluster was founded: {reason}"));
 
         if self.link.cluster().is_some() || self.is_called() {
-            return Err(refuse("this node belongs to one, or a member of one has called it"));
+            return Err(refuse(
+                "this node already belongs to a cluster, or a cluster's member has contacted it",
+            ));
         }
         if let Some((name, obstacle)) = self.obstacles(&hellos).first() {
             return Err(refuse(&format!("{name} {obstacle}")));

@@ -96,7 +96,7 @@ fn a_founding_needs_all_founders_empty_and_agreed() {
     rig.pay("n1", 1);
     rig.disks.remove("n0");
     rig.start::<TinyBank>("n0", &THREE);
-    assert!(refusal(&mut rig, "n0").contains("belongs to one"));
+    assert!(refusal(&mut rig, "n0").contains("already belongs to a cluster"));
 
     rig.run(4_000);
     assert_eq!(rig.pay("n0", 0), 1);

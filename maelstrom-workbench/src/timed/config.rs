@@ -179,7 +179,7 @@ pub struct SavedRules {
     /// Tests of calls have Maelstrom's start-up and clients, all scenarios are one client, and a run can end without a recovery.
     #[doc(hidden)]
     pub clients: bool,
-    /// Faults are not fitted to a short run. The strategies of a search have this rule too.
+    /// Faults are not fitted to a low time limit. The strategies of a search have this rule too.
     pub faults: bool,
     /// Of kills that are due together the first declared goes first, and messages can be later than a kill waits for.
     pub kills: bool,
@@ -196,7 +196,7 @@ pub(crate) struct RunRules {
     pub(crate) scenarios_share_client: bool,
     /// Whether a test of calls, properties or scenarios ends with a recovery without asking for one.
     pub(crate) recovers_by_default: bool,
-    /// Whether the first steps of faults are fitted to a short run.
+    /// Whether the first steps of faults are fitted to a low time limit.
     pub(crate) fits_faults: bool,
     /// Whether a kill or a change of a node waits for those that were due earlier, and for all late messages.
     pub(crate) kills_take_turns: bool,
@@ -414,7 +414,7 @@ impl ClusterOptions {
         self.recovery_time.unwrap_or(RECOVERY_TIME.max(to_hear_silence))
     }
 
-    /// Returns how long a request may stay without a reply in a run without faults. A short run can end during the first
+    /// Returns how long a request may stay without a reply in a run without faults. A run with a low time limit can end during the first
     /// election, or while replies are in flight.
     pub(crate) fn time_for_silence(&self) -> Duration {
         let hops = self.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);

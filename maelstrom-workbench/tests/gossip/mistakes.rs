@@ -143,8 +143,8 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a slow peer is away again and again",
-        right: "self.patience.saturating_mul(2)",
-        wrong: "self.patience",
+        right: "self.timeout_rounds.saturating_mul(2)",
+        wrong: "self.timeout_rounds",
         found_by: "a_slow_network_falls_silent",
         symptom: Symptom::Noise,
     },

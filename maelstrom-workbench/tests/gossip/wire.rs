@@ -144,7 +144,7 @@ fn a_durable_state_is_compacted_and_loaded() {
 #[test]
 fn mistakes_are_named_and_change_nothing() {
     for (request, cause) in [
-        (json!({"type": "divide", "by": 0.0}), "does not survive JSON"),
+        (json!({"type": "divide", "by": 0.0}), "cannot be serialized to JSON and read back"),
         (json!({"type": "forget"}), "declare it with `#[maelstrom::node(gossip(field))]`"),
         (json!({"type": "choose"}), "needs the gossip option `peers = Peers::Topology`"),
     ] {

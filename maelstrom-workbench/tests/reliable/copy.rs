@@ -93,8 +93,8 @@ impl<N: Node> CopiedLinks<N> {
             }
 
             let admission = links.inbox.admit(storage, ctx.node_ids(), sender, Batch::read(payload)?)?;
-            if let Some(doubt) = admission.doubt {
-                ctx.log(doubt);
+            if let Some(anomaly) = admission.anomaly {
+                ctx.log(anomaly);
             }
 
             ctx.send(sender, &admission.acknowledgement);

@@ -91,7 +91,7 @@ impl RaftKv {
     fn raft(&mut self, ctx: &Context<Self>, _kind: &str, packet: Bytes) -> Result<()> {
         let message = Message::parse_from_bytes(&packet).map_err(Error::malformed_request)?;
 
-        // Such as a proposal while there is no leader, or a response of a removed node. That is like a lost message.
+        // The library refuses a proposal without a leader, or a response from a removed node. Treat those as lost.
         if let Err(refusal) = self.raw.step(message) {
             ctx.log(refusal);
         }

@@ -91,7 +91,7 @@ pub(super) fn divergence(history: &History, ours: &CheckResult) -> Option<Diverg
             } else if has("unseen") && ours.verdict() == Verdict::Unknown {
                 (
                     Quirk::UnansweredPolls,
-                    "to it a message is lost even if no final poll could have returned it",
+                    "it counts a message as lost even if no final poll could have returned it",
                 )
             } else if theirs.verdict() == Verdict::Invalid {
                 (

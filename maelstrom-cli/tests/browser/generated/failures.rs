@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom::{Context, Durable, Handle, Node, Result};
 use maelstrom_workbench::{
-    __private::{Telling, run_with_details},
+    __private::{StoryExtent, run_with_details},
     Bounds, Run, Simulation,
     nemesis::Nemesis,
     workload::UniqueIds,
@@ -81,7 +81,7 @@ pub(super) struct Failure {
     /// Runs the failing test, as a user does.
     pub(super) assert_valid: Box<dyn Fn()>,
     /// How the terminal describes it, unless it is a trace.
-    pub(super) telling: Option<Telling>,
+    pub(super) telling: Option<StoryExtent>,
     /// Whether it is a failure of the time itself, which the steps of the debugger don't have.
     pub(super) needs_time: bool,
 }
@@ -101,7 +101,7 @@ impl Failure {
             words,
             run: Box::new(move || run_with_details(&test, seed).unwrap()),
             assert_valid: Box::new(move || again.run().assert_valid()),
-            telling: Some(Telling::Excerpt),
+            telling: Some(StoryExtent::Excerpt),
             needs_time: false,
         }
     }
@@ -176,7 +176,7 @@ pub(super) fn shrunk_runs(seed: u64) -> impl Iterator<Item = Failure> {
             words,
             run: Box::new(move || test.find(200).shrink().unwrap().run),
             assert_valid: Box::new(move || again.find(200).assert_valid()),
-            telling: Some(Telling::Shrunk),
+            telling: Some(StoryExtent::Shrunk),
             needs_time: false,
         }
     })

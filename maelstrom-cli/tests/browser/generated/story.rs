@@ -1,7 +1,7 @@
 //! Compares the story of a failure, on the page and in the terminal, with the journal and states of its run.
 
 use maelstrom_workbench::{
-    __private::{Telling, html::StoryStep},
+    __private::{StoryExtent, html::StoryStep},
     journal::{Cause, EventKind},
 };
 use serde_json::Value;
@@ -11,7 +11,7 @@ use super::{
     record::{Message, Record, Times, length, rounded},
 };
 
-pub(super) fn check(record: &Record<'_>, story: &[StoryStep], telling: Option<Telling>) -> Seen {
+pub(super) fn check(record: &Record<'_>, story: &[StoryStep], telling: Option<StoryExtent>) -> Seen {
     let mut seen = Seen::new();
     let (failure, steps) = story.split_last().unwrap();
     assert!(steps.is_sorted_by_key(|step| step.time));

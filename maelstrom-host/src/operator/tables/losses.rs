@@ -117,7 +117,7 @@ fn unread_members(
     let mut warnings: Vec<String> = members.iter().take(MAX_NAMED_MEMBERS).map(warning).collect();
 
     if members.len() > MAX_NAMED_MEMBERS {
-        warnings.push(format!("{} has further members that the program does not read", table.path.display()));
+        warnings.push(format!("{} has further fields that the program does not read", table.path.display()));
     }
     Ok(warnings)
 }

@@ -85,7 +85,7 @@ async fn unread_members_of_keys_and_plain_values_are_named() {
     let output = succeed(import(&shell, HOTEL).await);
     assert_says(&output, "departures.jsonl, line 1: the program does not read `key.wing`");
     assert_says(&output, "manager.json, line 1: the program does not read `companions.0.fax`");
-    assert_says(&output, "manager.json has further members");
+    assert_says(&output, "manager.json has further fields");
     assert_says(&output, "tickets.jsonl, line 1: the program does not read `value.room`");
     assert_eq!(warnings(&output).len(), 13, "{output}");
 }

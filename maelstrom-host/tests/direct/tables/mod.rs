@@ -108,7 +108,7 @@ async fn each_field_has_a_private_file() {
     assert_eq!([mode("tables"), mode("new.backup")], [0o700, 0o600]);
     assert_eq!(files.map(|file| mode(&format!("tables/{file}"))), [0o600; 8]);
 
-    assert_says(&shell.attempt("restore tables/runtime.records --dry-run").await.1, "is no backup");
+    assert_says(&shell.attempt("restore tables/runtime.records --dry-run").await.1, "is not a backup");
 }
 
 async fn nothing_is_replaced_or_left_half_written() {

@@ -53,7 +53,7 @@ pub(crate) struct Admission<'m> {
     /// The acknowledgement to send.
     pub(crate) acknowledgement: Cursor,
     /// The anomaly to log, if any.
-    pub(crate) doubt: Option<StreamAnomaly>,
+    pub(crate) anomaly: Option<StreamAnomaly>,
 }
 
 /// A possible gap or duplicate in a stream, which the receiver logs. It handles the batch anyway, since the
@@ -206,7 +206,7 @@ impl Inbox {
 
         // The oldest streams are forgotten first, so one that follows a known stream is taken to be new.
         if has_forgotten && before.is_none() {
-            admission.doubt = Some(StreamAnomaly::Forgotten { first });
+            admission.anomaly = Some(StreamAnomaly::Forgotten { first });
         }
         Ok(admission)
     }
@@ -247,7 +247,7 @@ impl Admission<'_> {
     }
 
     fn nothing(acknowledgement: Cursor) -> Self {
-        Self { messages: Vec::new(), acknowledgement, doubt: None }
+        Self { messages: Vec::new(), acknowledgement, anomaly: None }
     }
 }
 
@@ -283,10 +283,10 @@ fn pass<'m>(storage: Storage<'_>, sender: &NodeId, batch: Batch<'m>, next: u64) 
     let acknowledgement = Cursor { stream: batch.stream, next: next.max(batch.end()) };
     storage.part(CURSORS).put(sender, &acknowledgement.to_stored())?;
 
-    let doubt = (next < batch.first).then_some(StreamAnomaly::Gap { before: batch.first });
+    let anomaly = (next < batch.first).then_some(StreamAnomaly::Gap { before: batch.first });
     let handled = usize::try_from(next.saturating_sub(batch.first)).unwrap_or(usize::MAX);
     let messages = batch.messages.into_iter().skip(handled).collect();
-    Ok(Admission { messages, acknowledgement, doubt })
+    Ok(Admission { messages, acknowledgement, anomaly })
 }
 
 fn stored_hold(storage: Storage<'_>, sender: &str) -> Option<(Cursor, u64)> {

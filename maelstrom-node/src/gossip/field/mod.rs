@@ -324,7 +324,7 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
         });
 
         written.unwrap_or_else(|error| {
-            panic!("a change of a `{}` does not survive JSON: {error}", type_name::<T>())
+            panic!("a change of a `{}` cannot be serialized to JSON and read back: {error}", type_name::<T>())
         })
     }
 

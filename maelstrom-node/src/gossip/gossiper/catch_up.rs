@@ -83,9 +83,9 @@ impl CatchUp {
         }
 
         if let FirstCopy::Coming { source, idle_rounds } = &self.first_copy
-            && !links
-                .get(source)
-                .is_some_and(|link| link.awaits(Reach::SENDER) && *idle_rounds < link.outbox.window.patience)
+            && !links.get(source).is_some_and(|link| {
+                link.awaits(Reach::SENDER) && *idle_rounds < link.outbox.window.timeout_rounds
+            })
         {
             self.first_copy = FirstCopy::NotNeeded;
         }

@@ -227,7 +227,7 @@ impl Link {
         if self.outbox.window.is_overdue() {
             self.setbacks
                 .get_or_insert(StallDetector::new(log.head()))
-                .note_overdue_round(self.outbox.window.patience);
+                .note_overdue_round(self.outbox.window.timeout_rounds);
         }
         self.clear_past_setbacks();
 

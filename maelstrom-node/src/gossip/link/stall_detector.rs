@@ -31,9 +31,9 @@ impl StallDetector {
         self.is_stalled
     }
 
-    pub(super) fn note_overdue_round(&mut self, patience: u8) {
+    pub(super) fn note_overdue_round(&mut self, timeout_rounds: u8) {
         self.overdue_rounds = self.overdue_rounds.saturating_add(1);
-        self.is_stalled |= self.overdue_rounds >= patience;
+        self.is_stalled |= self.overdue_rounds >= timeout_rounds;
     }
 
     /// Notes that a message has come from another incarnation than the last.

@@ -34,7 +34,7 @@ pub(crate) struct Window {
     waited: u8,
     /// The number of rounds without an acknowledgement after which the peer is suspected. It grows on a slow
     /// link, where the peer would otherwise be reported as down again and again.
-    pub(crate) patience: u8,
+    pub(crate) timeout_rounds: u8,
     /// Whether the peer has to get a new batch, even if there is nothing to send.
     must_probe: bool,
 }
@@ -79,11 +79,11 @@ struct Sent {
 
 impl Window {
     pub(crate) fn new() -> Self {
-        Self { unacknowledged: Vec::new(), waited: 0, patience: ROUNDS_TO_SUSPECT, must_probe: false }
+        Self { unacknowledged: Vec::new(), waited: 0, timeout_rounds: ROUNDS_TO_SUSPECT, must_probe: false }
     }
 
     pub(crate) fn is_suspected(&self) -> bool {
-        self.waited >= self.patience
+        self.waited >= self.timeout_rounds
     }
 
     /// Whether the window has sent, or is about to send, something that needs an acknowledgement.
@@ -158,9 +158,9 @@ impl Window {
         let sent = self.unacknowledged.remove(index);
 
         if !sent.is_overdue {
-            self.patience = ROUNDS_TO_SUSPECT;
+            self.timeout_rounds = ROUNDS_TO_SUSPECT;
         } else if self.is_suspected() {
-            self.patience = self.patience.saturating_mul(2);
+            self.timeout_rounds = self.timeout_rounds.saturating_mul(2);
         }
 
         for other in &mut self.unacknowledged {
@@ -176,7 +176,7 @@ impl Window {
             return;
         }
 
-        self.waited = self.patience.min(self.waited.saturating_add(1));
+        self.waited = self.timeout_rounds.min(self.waited.saturating_add(1));
 
         // If a piece that was sent twice has no answer, a probe shows whether smaller messages arrive.
         let misses_piece = self.unacknowledged.iter().any(|sent| sent.is_overdue && sent.load.bytes() > 0);

@@ -61,8 +61,8 @@ impl Gossiper {
             let mut outbox = Outbox::new(&state.log, roster, &self.options);
 
             // In a slow network, a detour would be given up before its first acknowledgement.
-            if let Some(patience) = links.values().map(|link| link.outbox.window.patience).max() {
-                outbox.window.patience = patience;
+            if let Some(timeout_rounds) = links.values().map(|link| link.outbox.window.timeout_rounds).max() {
+                outbox.window.timeout_rounds = timeout_rounds;
             }
             links.insert(node.clone(), Link::new(outbox));
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::{
     base::history::History,
     harness::{
-        record::{Reason, Run, Telling},
+        record::{Reason, Run, StoryExtent},
         schedule::Schedule,
     },
     report::findings::{Reduction, Size},
@@ -35,5 +35,5 @@ pub fn describe(reduction: Reduction, schedule: &Schedule, history: &History, re
 
 /// Like [`describe`], with all that the run has recorded.
 pub fn describe_run(reduction: Reduction, run: &Run, reasons: &[Reason]) -> String {
-    format!("{reduction}\n  {}", run.story(Telling::Shrunk, reasons).join("\n  "))
+    format!("{reduction}\n  {}", run.story(StoryExtent::Shrunk, reasons).join("\n  "))
 }

@@ -1,7 +1,7 @@
-//! The timing of the first node faults in a short run.
+//! The timing of the first node faults in a run with a low time limit.
 //!
 //! Maelstrom begins a fault at once, and draws each period without regard to the time limit. That suits faults of the network.
-//! But a short run would often have only one kill, before there is anything to lose, and no time with the node up.
+//! But such a run would often have only one kill, before there is anything to lose, and no time with the node up.
 
 use std::{collections::VecDeque, ops::Range, time::Duration};
 

@@ -8,7 +8,7 @@ use crate::{
         history::nanos::nanos,
         journal::{Event, EventKind, is_client, summary},
     },
-    harness::record::{Run, Telling},
+    harness::record::{Run, StoryExtent},
     report::html::menu::EarlierSteps,
 };
 
@@ -31,7 +31,8 @@ pub(super) fn earlier_steps(run: &Run) -> EarlierSteps {
     let messages: Vec<&Event> = ends.filter(is_between_nodes).collect();
 
     // The terminal tells operations and faults in the same words.
-    let listed = last(&operations).iter().filter_map(|index| run.operation_entry(*index, Telling::Excerpt));
+    let listed =
+        last(&operations).iter().filter_map(|index| run.operation_entry(*index, StoryExtent::Excerpt));
     let entries = last(&faults).iter().cloned().chain(listed);
 
     let mut steps: Vec<Step> = entries.map(|entry| (entry.time, entry.text)).collect();

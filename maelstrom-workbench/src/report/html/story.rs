@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Delivery, MessageRow, ReportData, clues, history_time, micros};
 pub use crate::harness::record::StoryTarget;
-use crate::harness::record::{Diagnostic, DiagnosticKind, Entry, Run, Telling};
+use crate::harness::record::{Diagnostic, DiagnosticKind, Entry, Run, StoryExtent};
 
 /// The number of problems that are steps, and of operations that show the failure.
 const MAX_EVIDENCE: usize = 9;
@@ -61,7 +61,7 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
 /// Returns the entries of the story, and the operations that show the failure, which the story may have left
 /// out for lack of space.
 fn told_steps(run: &Run, data: &ReportData) -> Vec<StoryStep> {
-    let extent = if data.info.shrunk.is_some() { Telling::Shrunk } else { Telling::Excerpt };
+    let extent = if data.info.shrunk.is_some() { StoryExtent::Shrunk } else { StoryExtent::Excerpt };
     let mut entries = if run.has_story() { run.story_entries(extent) } else { Vec::new() };
 
     let mut needed = data.evidence[data.evidence.len().saturating_sub(MAX_EVIDENCE)..].to_vec();

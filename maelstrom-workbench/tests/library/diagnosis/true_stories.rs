@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use maelstrom::Context;
 use maelstrom_workbench::{
-    __private::Telling,
+    __private::StoryExtent,
     Run, Simulation,
     journal::{EventKind, message_kind},
     nemesis::Nemesis,
@@ -57,7 +57,7 @@ fn seconds(run: &Run, time: Duration) -> String {
 fn check_story(run: &Run) -> [usize; 2] {
     let mut counts = [0, 0];
 
-    for line in run.told_steps(Telling::Shrunk) {
+    for line in run.told_steps(StoryExtent::Shrunk) {
         let Some((time, text)) = line.trim().split_once("  ") else { continue };
         let text = text.trim();
         let arrivals =

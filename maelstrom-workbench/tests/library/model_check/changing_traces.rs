@@ -278,7 +278,7 @@ fn what_another_version_can_not_read_is_named_with_its_field() {
 
     let forgetful = with_store::<Store<0>>().upgrade::<Store<0>, Forgetful>();
     let failure = forgetful.every_order(two_operations()).failure.unwrap();
-    expect![[r#"store0 (Forgetful) can't read the stored value "0" after running as Store: invalid type: integer `1`, expected a string; keep the type of a field, and add another one with a `default`; or read both forms, with `deserialize_with`; a conversion has to read old data with its old type"#]].assert_eq(&failure.run.warnings.join("\n"));
+    expect![[r#"store0 (Forgetful) can't read the stored value "0" after running as Store: invalid type: integer `1`, expected a string; keep the type of a field, and add another one with a `default`; or read both forms, with `deserialize_with`; a migration has to read old data with its old type"#]].assert_eq(&failure.run.warnings.join("\n"));
 }
 
 fn with_timed_upgrade<New: maelstrom::Node>() -> Simulation<Coordinator> {

@@ -155,7 +155,9 @@ fn messages_that_circle_get_a_warning_with_their_route() {
 
         assert_eq!(run.verdict(), Verdict::Valid, "{habit:?}");
         assert!(
-            routes.iter().any(|route| text.contains(&format!("`{kind}` on the route {route} still circles"))),
+            routes
+                .iter()
+                .any(|route| text.contains(&format!("`{kind}` on the route {route} is still looping"))),
             "{habit:?}: {text}"
         );
     }

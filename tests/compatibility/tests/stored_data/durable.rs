@@ -24,7 +24,7 @@ const YEAR: Duration = Duration::from_secs(365 * 86_400);
 pub(crate) struct Till {
     total: Durable<u64>,
     items: DurableMap<(String, u8), Vec<i64>>,
-    /// It was emptied, and must not get its first values again.
+    /// This map was emptied, and must not get its first values again.
     samples: DurableMap<u8, u8>,
     /// Version 0 had `euros`.
     cents: Durable<u64>,

@@ -7,7 +7,7 @@ use crate::durable::assert_opens_whole;
 struct Till {
     total: Durable<u64>,
     items: DurableMap<(String, u8), Vec<i64>>,
-    /// It was emptied, and must not get its first values again.
+    /// This map was emptied, and must not get its first values again.
     samples: DurableMap<u8, u8>,
 }
 

@@ -8,7 +8,7 @@ use maelstrom_workbench::{Simulation, checker::Verdict, nemesis::Nemesis};
 
 use crate::samples;
 
-/// Its digest depends on the whole run: on the order of messages, on their times, and on the names of clients.
+/// A node whose digest depends on the whole run: on the order of messages, on their times, and on the names of clients.
 #[derive(Debug, Default, Hash)]
 struct Witness {
     digest: u64,

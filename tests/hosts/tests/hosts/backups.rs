@@ -102,7 +102,7 @@ async fn a_restoration_overwrites_nothing_and_takes_no_damaged_file(transport: T
     for (text, reason) in [
         (backup.replace("41", "42"), "is damaged"),
         (backup[..backup.rfind('{').unwrap()].to_owned(), "is cut off"),
-        (String::new(), "is no backup"),
+        (String::new(), "is not a backup"),
     ] {
         fs::write(service.directory.join("bad"), text).unwrap();
         assert!(service.operate(&["restore", "bad"]).await.unwrap_err().contains(reason));

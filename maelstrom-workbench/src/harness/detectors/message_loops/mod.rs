@@ -277,7 +277,7 @@ impl<'w> Survivors<'w> {
             others => format!(", like {}", format::count(others, "other message")),
         };
         Some(format!(
-            "messages never stop: {route} still circles after {} hops{others} ({ADVICE})",
+            "messages never stop: {route} is still looping after {} hops{others} ({ADVICE})",
             hop.depth
         ))
     }

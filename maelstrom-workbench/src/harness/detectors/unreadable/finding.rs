@@ -126,7 +126,7 @@ impl Finding {
 
         match self.subject {
             Subject::Stored { before: Some(_), .. } => {
-                format!("{advice}; a conversion has to read old data with its old type")
+                format!("{advice}; a migration has to read old data with its old type")
             }
             _ => advice.to_owned(),
         }

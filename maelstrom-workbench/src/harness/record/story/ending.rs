@@ -6,7 +6,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use super::{
-    Telling,
+    StoryExtent,
     entry::{self, Entry, StoryTarget},
     hops::Hop,
 };
@@ -83,7 +83,7 @@ impl Run {
     }
 
     /// `length` is the number of the run's operations and steps of faults.
-    pub(super) fn ending(&self, extent: Telling, length: usize) -> Option<Ending> {
+    pub(super) fn ending(&self, extent: StoryExtent, length: usize) -> Option<Ending> {
         let kind = self.problems.first().map(|problem| &problem.kind);
         let may_loop = matches!(
             kind,
@@ -97,8 +97,8 @@ impl Run {
         // Messages are near their effect on a property. A checker may notice it much later, unless shrinking has closed the gap, and it
         // misses a lost value only in the final reads.
         let has_lost_value = self.check_results.iter().any(|(_, result)| result.evidence().value.is_some());
-        let is_near =
-            kind.is_some_and(DiagnosticKind::is_own_property) || extent == Telling::Shrunk && !has_lost_value;
+        let is_near = kind.is_some_and(DiagnosticKind::is_own_property)
+            || extent == StoryExtent::Shrunk && !has_lost_value;
         let needs_messages = is_near && length > MAX_SHORT_RUN;
         if !may_loop && !needs_messages {
             return None;

@@ -50,14 +50,14 @@ const MIN_LINES_OF_STEPS: usize = 14;
 
 /// How much of a run its story lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Telling {
+pub enum StoryExtent {
     /// Every step, for a run that was shrunk, in which each step may matter.
     Shrunk,
     /// Only the operations that show the failure, and the last steps before it.
     Excerpt,
 }
 
-impl Telling {
+impl StoryExtent {
     fn max_operations(self) -> usize {
         match self {
             Self::Shrunk => 16,
@@ -94,7 +94,7 @@ impl Telling {
 
 impl Run {
     /// Returns the [steps](Self::told_steps), and the [conclusions](Self::conclusions) of these reasons.
-    pub(crate) fn story(&self, extent: Telling, reasons: &[Reason]) -> Vec<String> {
+    pub(crate) fn story(&self, extent: StoryExtent, reasons: &[Reason]) -> Vec<String> {
         let mut conclusions = Vec::new();
         for (number, text) in self.conclusions(reasons).iter().enumerate() {
             let word = if number == 0 { "so" } else { "and" };
@@ -107,13 +107,14 @@ impl Run {
 
     /// Returns the steps of the [story](Self::story) in the order of time, including those that do not fit on
     /// a screen.
-    pub(crate) fn story_entries(&self, extent: Telling) -> Vec<Entry> {
+    pub(crate) fn story_entries(&self, extent: StoryExtent) -> Vec<Entry> {
         if !self.trace_steps.is_empty() {
             return self.trace_entries();
         }
 
         // The failure of a shrunk run needs all faults that it has kept.
-        let max_faults = if extent == Telling::Shrunk { usize::MAX } else { extent.max_steps_of_faults() };
+        let max_faults =
+            if extent == StoryExtent::Shrunk { usize::MAX } else { extent.max_steps_of_faults() };
         let statuses = Statuses::of(self);
         let steps = self.steps(extent, max_faults, &statuses);
 
@@ -126,7 +127,7 @@ impl Run {
     }
 
     /// Returns the entry of the operation whose invocation has this index.
-    pub(crate) fn operation_entry(&self, index: usize, extent: Telling) -> Option<Entry> {
+    pub(crate) fn operation_entry(&self, index: usize, extent: StoryExtent) -> Option<Entry> {
         let invocation = &self.history.outline().operations()[self.history.position(index)?];
         let text = self.describe_operation(invocation, extent);
 
@@ -156,12 +157,12 @@ impl Run {
     /// Returns a line for each operation, each fault and the changes of status between them, in the order of time. If some are left
     /// out, the first line counts them. The last messages of a long run follow, if it has its journal.
     #[doc(hidden)]
-    pub fn told_steps(&self, extent: Telling) -> Vec<String> {
+    pub fn told_steps(&self, extent: StoryExtent) -> Vec<String> {
         self.lines_of_steps(extent, 0)
     }
 
     /// `taken` is the number of other lines on the screen.
-    fn lines_of_steps(&self, extent: Telling, taken: usize) -> Vec<String> {
+    fn lines_of_steps(&self, extent: StoryExtent, taken: usize) -> Vec<String> {
         let statuses = Statuses::of(self);
         let steps = self.steps(extent, extent.max_steps_of_faults(), &statuses);
         let ending = self.ending(extent, steps.length()).map_or_default(|ending| ending.lines());
@@ -170,12 +171,12 @@ impl Run {
         [steps.into_lines(&statuses, max_lines), ending].concat()
     }
 
-    fn steps(&self, extent: Telling, max_faults: usize, statuses: &Statuses<'_>) -> Steps {
+    fn steps(&self, extent: StoryExtent, max_faults: usize, statuses: &Statuses<'_>) -> Steps {
         let (operations_until, faults_until) = match extent {
             // Final reads follow a panic, and explain nothing about it.
-            Telling::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
-            Telling::Shrunk => (u64::MAX, u64::MAX),
-            Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
+            StoryExtent::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
+            StoryExtent::Shrunk => (u64::MAX, u64::MAX),
+            StoryExtent::Excerpt => (self.time_of_failure(), self.time_of_failure()),
         };
         let (mut told, further_operations) = self.operation_steps(operations_until, extent);
         let (faults, further_faults) = self.fault_steps(faults_until, max_faults, statuses);
@@ -185,7 +186,7 @@ impl Run {
         let mut steps = Steps { told, hit_messages: Vec::new(), further_operations, further_faults };
 
         // A long run ends with its last messages instead.
-        if extent == Telling::Shrunk && steps.length() <= MAX_SHORT_RUN {
+        if extent == StoryExtent::Shrunk && steps.length() <= MAX_SHORT_RUN {
             steps.hit_messages = self.hits_of_lasting_faults();
         }
         steps
@@ -242,7 +243,7 @@ impl Run {
 
     /// Returns the operations that a checker blames or a failed node was serving, then the last ones that were not refused, and the
     /// number of the others.
-    fn operation_steps(&self, until: u64, extent: Telling) -> (Vec<ToldStep>, usize) {
+    fn operation_steps(&self, until: u64, extent: StoryExtent) -> (Vec<ToldStep>, usize) {
         let max = extent.max_operations();
         let history = &self.history;
         let evidence = self.check_results.iter().flat_map(|(_, result)| &result.evidence().operations);
@@ -280,7 +281,7 @@ impl Run {
     }
 
     /// `process 1 (at n1): read → ok [0,3] after 20 ms`.
-    fn describe_operation(&self, invocation: &Operation, extent: Telling) -> String {
+    fn describe_operation(&self, invocation: &Operation, extent: StoryExtent) -> String {
         let client = self.history.describe_process(invocation.process);
         let completion = self.history.completion(invocation);
         let outcome = self.outcome(invocation, completion.as_deref(), extent);
@@ -358,7 +359,7 @@ impl Run {
     }
 
     /// `ok [0,3] after 20 ms`.
-    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, extent: Telling) -> String {
+    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>, extent: StoryExtent) -> String {
         let Some(completion) = completion else { return "not completed".to_owned() };
         let took = format::time(completion.time.saturating_sub(invocation.time));
         let after = if self.lacks_times { String::new() } else { format!(" after {took}") };

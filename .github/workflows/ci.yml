@@ -24,7 +24,7 @@ jobs:
       # The release that `maelstrom-node/tests/ui.rs` names. With any other, the tests of compiler errors are ignored.
       RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         # The step `released_programs` needs the last release.
         with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
@@ -35,6 +35,8 @@ jobs:
             . -> target
             maelstrom-tokio -> ../target/tokio
           cache-on-failure: true
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - run: .ci/run
 
   # A node and its in-process tests, which `.ci/run` only type-checks for Windows.
@@ -42,7 +44,7 @@ jobs:
     runs-on: windows-2025
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: cargo test -p portable-tests --locked
 
   # The first command of the README. In `.ci/run` it would take a quarter of the time, since it is another build.
@@ -50,7 +52,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: .ci/soak demo
 
   # The program as users install it. That is an optimised build and several others, so it is not in `.ci/run`.
@@ -61,7 +63,7 @@ jobs:
       # As for `archives`, which this also builds.
       RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         # Cargo can't fetch from a shallow repository.
         with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
@@ -80,10 +82,10 @@ jobs:
       RUSTUP_TOOLCHAIN: "1.100.1"
       REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: .ci/soak archives
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: archives-${{ matrix.os }}
           path: target/archives
@@ -99,7 +101,7 @@ jobs:
       # A new lint must not block a release.
       RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
       - uses: Swatinem/rust-cache@v2
         with: { workspaces: examples/libraries }
@@ -110,16 +112,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: .ci/soak book
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with: { name: manual, path: target/book }
 
   workflows:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: .ci/soak workflows
 
   # The database of advisories needs the internet. `.ci/run` has the other checks of `cargo deny`.
@@ -127,7 +129,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: EmbarkStudios/cargo-deny-action@v2
         with: { command: check advisories }
       - uses: EmbarkStudios/cargo-deny-action@v2

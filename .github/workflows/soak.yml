@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # `upgrade` builds the last release.
           fetch-depth: 0
@@ -25,6 +25,9 @@ jobs:
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: matrix.part == 'benchmarks'
         run: sudo apt-get update && sudo apt-get install --yes etcd-server
+      - if: matrix.part == 'clients'
+        uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - if: matrix.part == 'clients'
         run: sudo apt-get update && sudo apt-get install --yes golang-go default-jdk-headless libjakarta-annotation-api-java
       - if: matrix.part == 'editor'
@@ -37,7 +40,7 @@ jobs:
     container: { image: "rust:1.100-bookworm", options: --privileged }
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: .ci/soak guest
 
   # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.
@@ -50,7 +53,7 @@ jobs:
       # Also a release that needs a newer compiler than our `rust-version`.
       CARGO_RESOLVER_INCOMPATIBLE_RUST_VERSIONS: allow
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: cargo add tokio@1 && cargo add --dev tokio@1
       - run: cargo update tokio && cargo pkgid tokio
       - run: cargo test --no-fail-fast
@@ -62,6 +65,6 @@ jobs:
     env:
       CARGO_RESOLVER_INCOMPATIBLE_RUST_VERSIONS: allow
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: cargo update schemars && cargo pkgid schemars
       - run: PROFILE=dev .ci/soak schemas

@@ -8,7 +8,13 @@ from stand_ins import ROOT
 NEEDS_ANOTHER_PLATFORM_OR_THE_INTERNET = {"windows", "advisories"}
 
 # These only prepare a check, or keep its files.
-HELPERS = ("rustup toolchain install ", "actions/checkout@", "actions/upload-artifact@", "Swatinem/rust-cache@")
+HELPERS = (
+    "rustup toolchain install ",
+    "actions/checkout@",
+    "actions/setup-node@",
+    "actions/upload-artifact@",
+    "Swatinem/rust-cache@",
+)
 
 
 def jobs():

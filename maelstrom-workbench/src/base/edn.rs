@@ -1,5 +1,6 @@
 //! JSON values in Clojure's notation, on one line: `{"a" [1 nil]}`.
 
+use core::fmt::NumBuffer;
 use std::fmt::{self, Write};
 
 use crate::Value;
@@ -19,7 +20,7 @@ impl Dialect {
             Value::Null => out.write_str("nil"),
             Value::Bool(truth) => write!(out, "{truth}"),
             Value::Integer(integer) => match integer.as_i64() {
-                Some(small) => out.write_str(itoa::Buffer::new().format(small)),
+                Some(small) => out.write_str(small.format_into(&mut NumBuffer::new())),
                 None if self == Self::Edn => write!(out, "{integer}N"),
                 None => write!(out, "{integer}"),
             },

@@ -1,5 +1,6 @@
 //! Recording a run: the entries of its history, and the events of its journal.
 
+use core::fmt::NumBuffer;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use maelstrom_check::__private::ONE_WAY;
@@ -233,7 +234,7 @@ pub(crate) fn one_way_mark() -> Further {
 pub(crate) fn line_with_id(buffer: &mut String, id: u64, pieces: &[&str]) -> Arc<str> {
     buffer.clear();
     buffer.push_str("{\"id\":");
-    buffer.push_str(itoa::Buffer::new().format(id));
+    buffer.push_str(id.format_into(&mut NumBuffer::new()));
     buffer.push(',');
 
     buffer.extend(pieces.iter().copied());

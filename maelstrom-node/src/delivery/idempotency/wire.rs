@@ -7,6 +7,7 @@
 //! It wraps its request, because a node that knows no keys ignores a further field, and would run each attempt. It refuses an
 //! unknown type. A [numbered](super::sessions) key is a pair, such as `["c7",12]`.
 
+use core::fmt::NumBuffer;
 use std::{borrow::Cow, rc::Rc};
 
 use serde::{Serialize, Serializer};
@@ -117,7 +118,7 @@ impl<'k> Key<'k> {
         match self {
             Self::Plain(text) | Self::Generated(text) | Self::FollowUp(text) => (**text).into(),
             Self::Numbered { session, number } => {
-                [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
+                [session, NUMBER_SIGN, number.format_into(&mut NumBuffer::new())].concat().into()
             }
         }
     }

@@ -69,6 +69,7 @@
 //! To crash a node, it kills the process. Then it starts another, and passes the durable batches with `stored`, one by
 //! one or joined by [`Snapshot::to_batch`]. `MAELSTROM_DATA` is ignored.
 
+use core::fmt::NumBuffer;
 use std::{
     env,
     fs::{self, File},
@@ -391,17 +392,19 @@ fn respond(
     deadline: Option<Duration>,
     mut handled: Option<u64>,
 ) -> Result<()> {
-    let mut number = itoa::Buffer::new();
-
     if !output.writes.is_empty() {
         writeln!(responses, "write {}", output.writes)?;
     }
     for line in &output.lines {
         if line.handled != handled {
             handled = line.handled;
-            write_all(responses, ["handled ", number_or_dash(&mut number, handled), "\n"])?;
+            let mut digits = NumBuffer::new();
+            let number = handled.map_or("-", |number| number.format_into(&mut digits));
+            write_all(responses, ["handled ", number, "\n"])?;
         }
-        write_all(responses, ["send ", number.format(line.dest.len()), " ", &line.dest, " "])?;
+
+        let mut digits = NumBuffer::new();
+        write_all(responses, ["send ", line.dest.len().format_into(&mut digits), " ", &line.dest, " "])?;
         responses.write_all(&output.bytes[line.range.clone()])?;
     }
     for log in &output.logs {
@@ -417,8 +420,9 @@ fn respond(
         writeln!(responses, "ended {}", serde_json::to_string(&error.to_string())?)?;
     }
 
-    let deadline = deadline.map(|deadline| deadline.as_nanos());
-    write_all(responses, ["ready ", number_or_dash(&mut number, deadline), "\n"])?;
+    let mut digits = NumBuffer::new();
+    let deadline = deadline.map_or("-", |deadline| deadline.as_nanos().format_into(&mut digits));
+    write_all(responses, ["ready ", deadline, "\n"])?;
     Ok(responses.flush()?)
 }
 
@@ -439,10 +443,6 @@ fn hashes(state: StateHash, runtime: Option<RuntimeHashes>) -> serde_json::Resul
 
 fn started_at() -> Duration {
     env::var(STARTED_VARIABLE).ok().and_then(|nanos| parse_time(&nanos).ok()).unwrap_or_default()
-}
-
-fn number_or_dash(buffer: &mut itoa::Buffer, number: Option<impl itoa::Integer>) -> &str {
-    number.map_or("-", |number| buffer.format(number))
 }
 
 fn split_word(text: &str) -> (&str, &str) {

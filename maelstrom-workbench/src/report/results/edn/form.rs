@@ -1,5 +1,6 @@
 //! EDN forms, and their text on one line, as Clojure's `pr` prints it.
 
+use core::fmt::NumBuffer;
 use std::fmt::{self, Write};
 
 use crate::{
@@ -50,7 +51,7 @@ impl Form<'_> {
     pub(super) fn print<W: Write>(&self, out: &mut W) -> fmt::Result {
         match self {
             Self::Data(value) => Dialect::Edn.print_value(out, value),
-            Self::Integer(number) => out.write_str(itoa::Buffer::new().format(*number)),
+            Self::Integer(number) => out.write_str(number.format_into(&mut NumBuffer::new())),
             Self::Float(number) => Dialect::Edn.print_float(out, *number),
             Self::Keyword(name) if is_keyword(name) => {
                 out.write_char(':')?;

@@ -8,6 +8,7 @@
 //! would ignore it, and run every attempt. Such a node rejects the wrapper's unknown type instead. A
 //! [numbered](super::sessions) key is a pair, such as `["c7",12]`.
 
+use core::fmt::NumBuffer;
 use std::{borrow::Cow, rc::Rc};
 
 use serde::{Serialize, Serializer};
@@ -120,7 +121,7 @@ impl<'k> Key<'k> {
         match self {
             Self::Plain(text) | Self::Generated(text) | Self::FollowUp(text) => (**text).into(),
             Self::Numbered { session, number } => {
-                [session, NUMBER_SIGN, itoa::Buffer::new().format(*number)].concat().into()
+                [session, NUMBER_SIGN, number.format_into(&mut NumBuffer::new())].concat().into()
             }
         }
     }

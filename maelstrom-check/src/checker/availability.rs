@@ -17,7 +17,7 @@ pub enum RequiredAvailability {
     AtLeast(f64),
 }
 
-/// Invalid if fewer operations succeeded than [`Options::availability`] requires.
+/// Checks availability. The history is invalid if fewer operations succeeded than [`Options::availability`] requires.
 ///
 /// Maelstrom rounds the fraction to 32 bits, and compares it with one of 64: to it 9 of 10 is less than 0.9.
 pub fn check_availability(history: &History, options: &Options) -> CheckResult {
@@ -65,7 +65,8 @@ pub fn check_availability(history: &History, options: &Options) -> CheckResult {
     result.explain(Some(text)).prove(evidence.unwrap_or_default().titled("too few operations succeeded"))
 }
 
-/// Whether a result is about all operations together, so that a part of them can get the same without any bug.
+/// Whether a result only says that too small a fraction of all operations succeeded. A subset of the operations can get the same
+/// result without any bug.
 pub fn needs_all_operations(result: &CheckResult) -> bool {
     result.cause() == Some(Cause::SmallShare)
 }

@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 
 use crate::Value;
 
-/// Clojure's `compare`; `None` where it throws. To it `1` and `1.0` are equal.
+/// Compares two values as Clojure's `compare` does, so `1` and `1.0` are equal. Returns `None` where Clojure throws.
 pub(super) fn compare(a: &Value, b: &Value) -> Option<Ordering> {
     match (a, b) {
         (Value::Null, _) | (_, Value::Null) => Some(b.is_null().cmp(&a.is_null())),

@@ -19,7 +19,7 @@ pub struct Evidence {
     pub cycle: Option<Cycle>,
     /// The operation that can't be linearized.
     pub linearization_failure: Option<LinearizationFailure>,
-    /// The longest order of the operations before it that is legal.
+    /// The longest legal order of the operations before the one that can't be linearized.
     pub legal_order: Option<LegalOrder>,
     /// The finding in a few words, if the checker has them: `lost update on key 19`.
     pub headline: Option<String>,
@@ -50,7 +50,7 @@ impl Evidence {
         Self { operations: operations.into_iter().collect(), ..Self::default() }
     }
 
-    /// An example for an explanation that names no operation.
+    /// Creates the evidence for an explanation that names no operation, with one operation as an example.
     pub(crate) fn example(operation: usize) -> Self {
         Self { is_general: true, ..Self::of([operation]) }
     }
@@ -89,7 +89,7 @@ impl Evidence {
         positions.filter_map(|position| history.node_of(history.outline().operations()[position].process))
     }
 
-    /// Whether it is about the order of operations, on which nodes can agree only with a majority of them.
+    /// Whether the finding is about the order of operations, on which nodes can agree only if a majority of them takes part.
     #[doc(hidden)]
     pub fn needs_majority(&self) -> bool {
         self.cycle.is_some() || self.linearization_failure.is_some()
@@ -134,9 +134,9 @@ pub struct Transaction {
 /// The reason why a transaction has to come before another.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Edge {
-    /// The place of the earlier one among the transactions.
+    /// The index of the earlier transaction in the cycle's `transactions`.
     pub from: usize,
-    /// The place of the later one.
+    /// The index of the later transaction in the cycle's `transactions`.
     pub to: usize,
     /// Elle's name of the dependency: `ww`, `wr`, `rw`, `process` or `realtime`.
     pub kind: String,
@@ -157,15 +157,15 @@ pub struct LinearizationFailure {
     pub suspects: Vec<Suspect>,
 }
 
-/// An order in which the operations on one object are legal, up to the first that fits into none.
+/// A legal order of the operations on one object, up to the first operation that can't be linearized.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct LegalOrder {
     /// The object, as explanations name it: `key 0`.
     pub object: String,
-    /// The number of the order's first operations, which are not listed.
+    /// The number of operations at the start of the order that are omitted from `placed`.
     pub earlier: usize,
-    /// The object's state after those.
+    /// The object's state after the omitted operations.
     pub first_state: String,
     /// The last operations of the order.
     pub placed: Vec<Placement>,
@@ -208,7 +208,8 @@ pub struct Interval {
 pub struct Suspect {
     /// The index of its completion in the history.
     pub index: usize,
-    /// Whether it failed. Then the history up to the failure would be linearizable had it taken effect; otherwise, without it.
+    /// Whether the operation failed. If so, the history up to the linearization failure would be linearizable had the operation
+    /// taken effect. If not, it would be linearizable without the operation.
     pub failed: bool,
 }
 
@@ -221,11 +222,11 @@ pub struct State {
     pub next: Vec<Next>,
 }
 
-/// An operation that could come next, and does not help.
+/// An operation that could come next in a state, but does not lead to a linearization.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Next {
     /// The index of its invocation in the history.
     pub index: usize,
-    /// Why it does not help.
+    /// Why the operation does not lead to a linearization.
     pub why: String,
 }

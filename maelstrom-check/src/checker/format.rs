@@ -58,7 +58,7 @@ pub(crate) fn between(start: Moment, end: Moment) -> String {
         .map_or_else(|| format!("at {start}"), |[start, end]| format!("between {start} and {end}"))
 }
 
-/// Formats the ends of an operation, if they can be told apart.
+/// Formats the start and the end of an operation. Returns `None` if they are too close to distinguish.
 fn ends(start: Moment, end: Moment) -> Option<[String; 2]> {
     match (start, end) {
         (Moment::Nanoseconds(start), Moment::Nanoseconds(end)) => distinct(start, end, time),
@@ -66,7 +66,7 @@ fn ends(start: Moment, end: Moment) -> Option<[String; 2]> {
     }
 }
 
-/// Formats a part of a whole: `66.6 %`. It is rounded down, so that only all is `100 %`.
+/// Formats a fraction as a percentage: `66.6 %`. It is rounded down, so that `100 %` means the whole.
 pub fn percent(part: usize, whole: usize) -> String {
     let tenths = (part * 1000).checked_div(whole).unwrap_or(1000);
 

@@ -29,7 +29,7 @@ struct Checker<'h> {
     bank: Bank<'h>,
     /// The given total, or else the one that the reads suggest.
     total: Option<i128>,
-    /// Whether that is given, or was read before any transfer. If not, the reads with another total may be the right ones.
+    /// Whether `total` was given, or was read before any transfer. If not, the reads with another total may be the right ones.
     is_total_known: bool,
 }
 
@@ -81,7 +81,7 @@ impl<'h> Checker<'h> {
             .assume(self.assumptions())
     }
 
-    /// Returns what is wrong with a read. As in Jepsen, the result counts it by the first of these.
+    /// Returns the anomalies of a read. As in Jepsen, the result counts the read only under the first of them.
     fn anomalies<'r>(&self, read: &'r Read<'_>) -> impl Iterator<Item = Anomaly<'r>> {
         let wrong_total = read.total.zip(self.total).filter(|(found, expected)| found != expected);
         let overdrawn = read.overdrawn.as_ref().filter(|_| self.setup.negative_balances == Some(false));
@@ -140,7 +140,7 @@ impl<'h> Checker<'h> {
         (format!("{} {finding}{others}", self.describe(read)), evidence)
     }
 
-    /// Returns why reads without an anomaly don't show that the bank is right.
+    /// Returns why the verdict is unknown although no read has an anomaly, or `None` if the history is valid.
     fn doubt(&self) -> Option<(String, Evidence)> {
         let reads = &self.bank.reads;
         let about = |read: &Read<'_>, text: String| {
@@ -181,8 +181,8 @@ impl<'h> Checker<'h> {
         }
     }
 
-    /// Returns an account that may be unexpected, with a read of it. One that transfers name may come and go, as some banks
-    /// delete an account while it is empty.
+    /// Returns an account that only some reads contain and no transfer names, with the first read that contains it. Accounts that
+    /// transfers name may come and go, as some banks delete an account while it is empty.
     fn stray_account(&self) -> Option<(&Read<'h>, &str)> {
         if self.setup.accounts.is_some() {
             return None;
@@ -246,8 +246,8 @@ impl Anomaly<'_> {
     }
 }
 
-/// Returns the first total that was read while no transfer was in flight, if the next read confirms it. Money that vanishes later
-/// stays away, so that most reads may be wrong.
+/// Returns the first total that was read while no transfer was in flight, if the next read confirms it. This is a better guess
+/// than the most frequent total: once money is lost, all later reads are wrong, and they may be the majority.
 fn settled_total(reads: &[Read<'_>]) -> Option<i128> {
     let mut reads =
         reads.iter().filter(|read| !read.is_empty).skip_while(|read| read.timing == Timing::Concurrent);
@@ -256,7 +256,7 @@ fn settled_total(reads: &[Read<'_>]) -> Option<i128> {
     first.total.filter(|_| first.total == next.total)
 }
 
-/// Of totals that are equally frequent, returns the one that was read first. A read without accounts suggests none.
+/// Returns the total that was read most often, or in a tie the one that was read first. Ignores reads without accounts.
 fn most_frequent_total<'r>(reads: impl Iterator<Item = &'r Read<'r>>) -> Option<i128> {
     let totals: Vec<i128> = reads.filter(|read| !read.is_empty).filter_map(|read| read.total).collect();
 

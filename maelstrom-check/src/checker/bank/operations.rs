@@ -9,10 +9,10 @@ use crate::{
     limits::fits_into_memory,
 };
 
-/// What a history says of a bank. It has no copy of the balances, which are nearly all of the history.
+/// A summary of the reads and transfers of a bank's history. It does not copy the balances, which make up nearly all of it.
 #[derive(Default)]
 pub(super) struct Bank<'h> {
-    /// In the order of their invocations.
+    /// The successful reads, in the order of their invocations.
     pub(super) reads: Vec<Read<'h>>,
     /// The accounts that transfers name, whatever their outcome.
     pub(super) named: BTreeSet<String>,
@@ -22,9 +22,9 @@ pub(super) struct Bank<'h> {
     pub(super) has_changed: bool,
 }
 
-/// The reads that have an account.
+/// The first read that contains an account, and the number of reads that do.
 pub(super) struct Occurrences {
-    /// A place in [`Bank::reads`].
+    /// The index of the first such read in [`Bank::reads`].
     pub(super) first: usize,
     pub(super) count: usize,
 }
@@ -54,7 +54,7 @@ pub(super) enum Timing {
 type Balance = (String, Option<i64>);
 
 impl<'h> Bank<'h> {
-    /// Fails if an operation has another shape, or if these `accounts` are not those of the history.
+    /// Summarizes a history. Fails if an operation is malformed, or if `accounts` does not match the accounts in the history.
     pub(super) fn of(history: &'h History, accounts: Option<&[String]>) -> Result<Self, CheckError> {
         let known: Option<BTreeSet<&str>> = accounts.map(|all| all.iter().map(String::as_str).collect());
         let mut bank = Self::default();
@@ -112,7 +112,8 @@ impl<'h> Bank<'h> {
         }
     }
 
-    /// Names the places of a list: by the given accounts, and then by numbers. These begin at 0, unless transfers count from 1.
+    /// Returns the account names for a read that is a plain list of balances: the `listed` accounts, and then consecutive
+    /// numbers. Without listed numbers, these begin at 0, unless transfers count from 1.
     fn accounts_of_list(&self, length: usize, listed: &[String]) -> impl Iterator<Item = String> {
         let counts_from_one = !self.named.contains("0") && self.named.contains(&length.to_string());
         let last = listed.last().and_then(|last| last.parse::<i64>().ok());

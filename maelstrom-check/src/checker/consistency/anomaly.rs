@@ -89,18 +89,18 @@ anomalies! {
 }
 
 impl Anomaly {
-    /// Whether its cases are cycles, or say that there is one.
+    /// Whether this anomaly comes from the search for cycles: a kind of cycle, the existence of one, or a timeout of the search.
     pub(crate) fn is_of_cycles(self) -> bool {
         self <= Self::G2Realtime && !matches!(self, Self::G1a | Self::G1b)
             || (Self::CycleSearchTimeout..=Self::PlSsCycleExists).contains(&self)
     }
 
-    /// Returns the model that rules it out, if it only says that a cycle exists.
+    /// Returns the name of the model that a `…-cycle-exists` anomaly violates.
     pub(crate) fn model(self) -> &'static str {
         self.name().trim_end_matches("-cycle-exists")
     }
 
-    /// Returns it with all anomalies that it implies.
+    /// Returns this anomaly and all that it implies, directly or indirectly.
     pub(crate) fn implied(self) -> Anomalies {
         let mut all = Anomalies::from([self]);
         let mut open = vec![self];

@@ -30,17 +30,17 @@ const DEFAULT: &str = "strict-serializable";
 pub struct ConsistencyModels {
     /// A bit set of the models, indexed by their positions in the table.
     models: u64,
-    /// Whether Maelstrom can parse the list that they were parsed from.
+    /// Whether Maelstrom can parse the list from which this set was parsed.
     is_known_to_maelstrom: bool,
 }
 
 impl ConsistencyModels {
-    /// Returns their common names, from weak to strong.
+    /// Returns the common names of the models, from weak to strong.
     pub fn names(self) -> Vec<&'static str> {
         self.places().map(friendly).collect()
     }
 
-    /// Names them in a sentence: `the consistency model read-committed`.
+    /// Names the models for use in a sentence: `the consistency model read-committed`.
     pub(super) fn describe(self) -> String {
         // Elle's results have another name for the default than the options do.
         let name = |model| if model == place(DEFAULT) { DEFAULT } else { friendly(model) };
@@ -51,7 +51,7 @@ impl ConsistencyModels {
         }
     }
 
-    /// Returns all anomalies that they prohibit, also by the models that they imply.
+    /// Returns all anomalies that these models prohibit, directly or through the models that they imply.
     pub(super) fn prohibited(self) -> Anomalies {
         self.places().flat_map(|model| &PROHIBITED[model]).copied().collect()
     }
@@ -60,7 +60,8 @@ impl ConsistencyModels {
         (0..MODELS.len()).filter(move |model| self.models & (1 << model) != 0)
     }
 
-    /// Whether Maelstrom can parse their list. It splits only at commas with white space on both sides (`Quirk::ListsOfModels`).
+    /// Whether Maelstrom can parse the list from which this set was parsed. Maelstrom splits a list only at commas with white
+    /// space on both sides (`Quirk::ListsOfModels`).
     pub(super) fn is_known_to_maelstrom(self) -> bool {
         self.is_known_to_maelstrom
     }
@@ -126,9 +127,9 @@ impl std::error::Error for UnknownModel {}
 /// The models that some anomalies violate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Boundary {
-    /// The weakest ones.
+    /// The weakest violated models.
     pub(super) not: BTreeSet<&'static str>,
-    /// The stronger ones.
+    /// The other violated models, each of which implies one in `not`.
     pub(super) also_not: BTreeSet<&'static str>,
 }
 
@@ -167,7 +168,7 @@ static PROHIBITED: LazyLock<Vec<Anomalies>> = LazyLock::new(|| {
     MODELS.iter().map(|model| implying(prohibited(model))).collect()
 });
 
-/// Returns the place of a model that exists.
+/// Returns the index of a model in the table. Panics if no model has this name.
 fn place(name: &str) -> usize {
     index(name).expect("there is a model of that name")
 }

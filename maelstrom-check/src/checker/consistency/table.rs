@@ -8,13 +8,13 @@ use super::anomaly::Anomaly::{self, *};
 
 /// A consistency model.
 pub(super) struct Model {
-    /// The name; of several the one that formulas use.
+    /// The model's name. If it has several, this is the formal one, such as `PL-2`.
     pub(super) name: &'static str,
     /// The other names. The last one is the common name.
     pub(super) aliases: &'static [&'static str],
     /// The models that it implies directly.
     pub(super) implies: &'static [&'static str],
-    /// The anomalies that it prohibits beyond those.
+    /// The anomalies that this model prohibits in addition to those that the implied models prohibit.
     pub(super) prohibits: &'static [Anomaly],
 }
 

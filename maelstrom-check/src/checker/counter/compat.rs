@@ -15,7 +15,8 @@ pub(super) fn check(history: &History) -> Result<CheckResult, CheckError> {
     Ok(finals.check(history).warn(unread).warn(early_reads(0, history).map(|(warning, _)| warning)))
 }
 
-/// Returns Maelstrom's verdict, if it differs from ours. `unchecked` says which reads that it does not check decided ours.
+/// Returns Maelstrom's verdict, if it differs from ours. `unchecked` is the reason to report if our verdict rests on a check of
+/// reads that Maelstrom does not make.
 pub(super) fn divergence(
     history: &History,
     ours: Verdict,

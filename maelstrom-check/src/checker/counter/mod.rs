@@ -26,7 +26,7 @@ pub fn check_counter(history: &History, options: &Options) -> CheckResult {
     check_counter_from(0, history, options)
 }
 
-/// Like [`check_counter`], for a counter that has the value `start` at first. Maelstrom's has none but 0.
+/// Like [`check_counter`], for a counter with the initial value `start`. In Maelstrom, a counter always starts at 0.
 pub(crate) fn check_counter_from(start: i128, history: &History, options: &Options) -> CheckResult {
     let result = if options.compat { compat::check(history) } else { check(start, history) };
     result.unwrap_or_else(CheckResult::failed)
@@ -72,7 +72,8 @@ struct FinalReads<'h> {
 }
 
 impl<'h> FinalReads<'h> {
-    /// Finds the final reads. Adds without a completion can have happened if `has_open_adds`.
+    /// Finds the final reads. If `has_open_adds` is set, adds without a completion count as indeterminate instead of being
+    /// ignored.
     fn of(start: i128, history: &'h History, has_open_adds: bool) -> Result<Self, CheckError> {
         let sums = possible_sums(start, history, has_open_adds)?;
         let operations = history.client_operations().map(|(_, operation)| operation);
@@ -92,7 +93,8 @@ impl<'h> FinalReads<'h> {
         Ok(Self { sums, reads, wrong })
     }
 
-    /// Whether a counter that only grows reads more than all adds can make. An add that is late can only make it read less.
+    /// Whether no add is negative, and a final read exceeds the greatest possible sum. A delayed add can't explain such a read,
+    /// because it only makes the value smaller.
     fn have_too_much(&self, history: &History) -> bool {
         let number = |value: &Value| value.as_integer().and_then(Integer::as_i128);
         let mut adds = history.client_operations().filter(|(_, operation)| operation.f == "add");

@@ -2,7 +2,7 @@
 
 use crate::checker::compact::CompactSort;
 
-/// The sums of a number and any of some others, as inclusive ranges in order.
+/// The set of all sums of a start value and any subset of some numbers, as sorted inclusive ranges.
 ///
 /// The number of ranges can double with each number. Beyond a limit the narrowest gaps are closed: then the set is no longer
 /// exact, and can be too large, but never too small.
@@ -31,7 +31,7 @@ impl Sums {
         Self { ranges: vec![(sum, sum)], is_exact: true, max_ranges, steps: 0 }
     }
 
-    /// Adds `number` up to `count` times.
+    /// Extends the set by the sums that result from adding `number` between 0 and `count` times.
     pub(super) fn maybe_times(&mut self, number: i128, mut count: usize) -> Result<(), TooLarge> {
         // Groups of 1, 2, 4, … numbers and a rest make every multiple from 0 to `count` in a few steps.
         let mut group: usize = 1;
@@ -74,7 +74,7 @@ impl Sums {
         Ok(())
     }
 
-    /// Keeps the widest gaps, half as many as there can be ranges.
+    /// Merges ranges across the narrowest gaps, which makes the set inexact. Keeps the `max_ranges / 2` widest gaps.
     fn close_gaps(&mut self) {
         self.is_exact = false;
         // Unsigned, as a gap may be as wide as all integers.
@@ -105,7 +105,7 @@ impl Sums {
         &self.ranges
     }
 
-    /// Whether no gap was closed.
+    /// Whether the set contains only real sums, because no ranges had to be merged across a gap.
     pub(super) fn is_exact(&self) -> bool {
         self.is_exact
     }

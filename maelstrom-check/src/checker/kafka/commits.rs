@@ -17,10 +17,10 @@ use crate::{
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LostCommit {
     pub(super) key: usize,
-    /// The offset that was committed, or read, and the operation.
+    /// The offset that the operation at `earlier` committed, or read as committed.
     pub(super) offset: i64,
     pub(super) earlier: usize,
-    /// The offset that was read later, if any, and the operation.
+    /// The committed offset that the operation at `later` read, if there was one.
     pub(super) now: Option<i64>,
     pub(super) later: usize,
 }

@@ -58,8 +58,8 @@ fn failure(operations: &Operations<'_>) -> Option<String> {
     None
 }
 
-/// Returns the messages that Maelstrom counts as unseen besides: those of a key that the very last success was the first to
-/// poll, if no send to the key was ever acknowledged.
+/// Returns the messages that Maelstrom counts as unseen although they were polled. This happens to a key without acknowledged
+/// sends that was first polled by the last successful send or poll of the history.
 fn seen_last(operations: &Operations<'_>) -> Vec<MessageId> {
     let last = operations.last_success();
     let is_seen_last = |key: usize| {

@@ -20,16 +20,16 @@ use crate::{
 pub(super) struct Errors {
     pub(super) name: &'static str,
     pub(super) count: usize,
-    /// Some of them, as in the result.
+    /// Some of the errors, in the form in which the result lists them.
     pub(super) cases: Value,
-    /// The first one in words, with its evidence.
+    /// The explanation of the first error, with its evidence.
     pub(super) explanation: (String, Evidence),
-    /// Whether they show wrong behaviour. Otherwise the history only lacks evidence, which to Maelstrom is the same.
+    /// Whether the errors prove wrong behaviour. If not, the history only lacks evidence, which Maelstrom treats as an error too.
     pub(super) is_witness: bool,
 }
 
-/// Returns the errors of each type that there is. The first type explains most of the others. `phantom`, `incomplete-poll`
-/// and `lost-commit` are our own. `seen_last` are further messages that count as unseen.
+/// Returns the errors of a history, grouped by type. The types are ordered so that the first explains most of the others.
+/// Maelstrom lacks `phantom`, `incomplete-poll` and `lost-commit`. `seen_last` are further messages that count as unseen.
 pub(super) fn find(operations: &Operations<'_>, seen_last: Vec<MessageId>) -> Vec<Errors> {
     Report { operations, evidence: RefCell::default() }.errors(seen_last)
 }
@@ -52,7 +52,7 @@ pub(super) fn others(errors: &[Errors], explained: &str) -> String {
 /// Describes errors, as in the result and in words.
 pub(super) struct Report<'a, 'h> {
     pub(super) operations: &'a Operations<'h>,
-    /// The evidence for a text. Every time in the text adds its operation.
+    /// The evidence for the explanation that is being written. Whenever the text mentions a time, that operation is added.
     pub(super) evidence: RefCell<Evidence>,
 }
 
@@ -107,7 +107,7 @@ impl Report<'_, '_> {
         Some(Errors { name, count: errors.len(), cases: cases(self, errors), explanation, is_witness: true })
     }
 
-    /// Like [`of`](Self::of), for messages that nobody polled. One that a poll has missed is explained, if there is any.
+    /// Like [`of`](Self::of), for messages that nobody polled. Prefers to explain a message that some poll should have returned.
     fn of_unpolled<E>(
         &self,
         name: &'static str,

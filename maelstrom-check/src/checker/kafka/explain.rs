@@ -35,7 +35,7 @@ impl Report<'_, '_> {
         self.operations.history.moment(operation)
     }
 
-    /// `process 3 at 1.20 s`.
+    /// Formats the process and the time of an operation: `process 3 at 1.20 s`.
     fn who(&self, position: usize) -> String {
         format!("{} at {}", self.process(position), self.time(position))
     }
@@ -48,20 +48,20 @@ impl Report<'_, '_> {
         format::value(self.operations.message(id).value)
     }
 
-    /// `message 7 of key "0"`.
+    /// Formats a message with its key, and makes it the value of the evidence if that has none: `message 7 of key "0"`.
     fn message(&self, id: MessageId) -> String {
         let value = || self.operations.message(id).value.clone();
         self.evidence.borrow_mut().value.get_or_insert_with(value);
         format!("message {} of key {:?}", self.value(id), self.key(id.key))
     }
 
-    /// `message 7 (offset 6)`.
+    /// Formats a message with the offset at an index of the log: `message 7 (offset 6)`.
     fn with_offset(&self, key: usize, (message, index): (usize, usize)) -> String {
         let offset = self.operations.keys[key].log.entries[index].offset;
         format!("message {} (offset {offset})", self.value(MessageId { key, message }))
     }
 
-    /// `acknowledged to process 1 at 0.9 s`.
+    /// Formats the outcome of a send: `acknowledged to process 1 at 0.9 s`.
     fn sent(&self, writer: usize) -> String {
         let outcome = match self.operation(writer).kind {
             Kind::Ok => "acknowledged to",
@@ -202,7 +202,7 @@ impl Report<'_, '_> {
         (self.with_offset(jump.key, jump.from), self.with_offset(jump.key, jump.to))
     }
 
-    /// `, without message 7 (offset 6)`, or nothing for a jump back.
+    /// Formats the messages that a jump skips: `, without message 7 (offset 6)`. The text is empty for a jump back.
     fn skipped(&self, jump: &Jump) -> String {
         let skipped = jump.from.1 + 1..jump.to.1;
         if skipped.is_empty() {

@@ -83,9 +83,9 @@ fn known(operations: &Operations<'_>) -> Vec<Known> {
 /// The offsets that a process has seen.
 #[derive(Debug, Default)]
 struct View {
-    /// For each assigned key the greatest offset seen, the time of the next one, and the key's rank.
+    /// For each assigned key: the greatest offset seen, the time when a greater one became known, and a rank that breaks ties.
     keys: HashMap<usize, (i64, u64, usize)>,
-    /// The keys by that time and by rank, so that the one that lags most comes first.
+    /// The keys as `(time, rank, key)`, with the values in `keys`, so that the key that lags most comes first.
     by_time: BTreeSet<(u64, usize, usize)>,
 }
 

@@ -10,7 +10,8 @@ use crate::checker::{
 #[derive(Debug, Default)]
 pub(super) struct Log {
     pub(super) entries: Vec<Entry>,
-    /// For each message the last index where it is the first message of the entry. By these its order is compared.
+    /// For each message, the last index of an entry in which it is the first message. The order of messages is checked by these
+    /// indices.
     pub(super) indices: Vec<Option<usize>>,
     /// For each message the first and the last index with it.
     spans: Vec<Option<(usize, usize)>>,

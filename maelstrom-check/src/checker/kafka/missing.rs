@@ -101,7 +101,8 @@ pub(crate) fn has_unrecorded_polls(history: &History) -> bool {
     finals.any(|entry| entry.kind == Kind::Ok && entry.f == "poll" && has_no_result(entry))
 }
 
-/// Maelstrom does not mark final operations, but only then do its clients go back to the beginning of the logs.
+/// Whether an operation belongs to the final phase. Maelstrom does not mark final operations, but its clients seek to the
+/// beginning of the logs only in that phase.
 fn is_of_final_phase(operation: &Operation) -> bool {
     operation.is_final || operation.further.get("seek-to-beginning?") == Some(&true.into())
 }

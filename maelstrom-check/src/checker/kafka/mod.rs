@@ -78,7 +78,7 @@ const UNRECORDED_POLLS: &str = "the history lacks the results of its final polls
 /// The types of errors that only final polls can prove.
 const UNREAD: [&str; 4] = ["lost-write", "unseen", "incomplete-poll", EMPTY_GRAPH];
 
-/// Makes a result of all errors that were found, of which the first type that shows wrong behaviour is explained.
+/// Builds the result from all errors that were found. The explanation is about the first type that proves wrong behaviour.
 fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options) -> CheckResult {
     let has_errors = !errors.is_empty();
     // In an interrupted run a message that no process has polled could have been polled later.

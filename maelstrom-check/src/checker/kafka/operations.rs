@@ -12,7 +12,7 @@ use crate::{
     history::{History, Kind, Operation, Process},
 };
 
-/// A message: the number of its key, and its own within the key.
+/// Identifies a message by the number of its key, and its number among the messages of that key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) struct MessageId {
     pub(super) key: usize,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use super::operations::{Action, MessageId, Operations, Pair};
 use crate::history::{Kind, Process};
 
-/// Two messages in succession that do not follow each other in the log.
+/// Two messages that a process polled or sent one after the other, but that are not consecutive in the log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Jump {
     /// The type of error.
@@ -34,7 +34,7 @@ impl Jump {
 /// The last operation of a process on each key, with its message; none if a poll returned an empty list.
 type Last = HashMap<usize, (usize, Option<usize>)>;
 
-/// Finds all jumps over messages, and back.
+/// Finds all polls that skip messages, and all polls and sends that go back in the log.
 pub(super) fn jumps(operations: &Operations<'_>) -> Vec<Jump> {
     let mut jumps = Vec::new();
     let mut lasts: HashMap<Process, (Last, Last)> = HashMap::new();
@@ -79,7 +79,8 @@ pub(super) fn jumps(operations: &Operations<'_>) -> Vec<Jump> {
     jumps
 }
 
-/// Returns the jump from one message to the next, if there is an error for it. A message without an index can't be compared.
+/// Returns the jump between two messages, unless they are consecutive in the log. `skip` and `back` name the errors for a jump
+/// forwards and backwards; without `skip`, a jump forwards is allowed. A message without an index can't be compared.
 fn jump(
     operations: &Operations<'_>,
     key: usize,

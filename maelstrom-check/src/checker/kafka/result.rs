@@ -17,13 +17,13 @@ use crate::{
     history::{History, Kind},
 };
 
-/// How many cases are listed of jumps and cycles.
+/// The maximum number of cases that the result lists for each type of jump or cycle.
 const MAX_JUMPS: usize = 8;
-/// How many cases are listed of other types.
+/// The maximum number of cases that the result lists for most types of error.
 const MAX_CASES: usize = 32;
-/// How many cases are listed of the types of which Maelstrom lists all.
+/// The maximum number of cases that the result lists for the types of error for which Maelstrom has no limit.
 const MAX_LISTED: usize = 1000;
-/// The length of a key, which each case repeats.
+/// The length to which a key is truncated in the result, since each case repeats it.
 const MAX_KEY_CHARS: usize = 1000;
 
 /// Returns the fields of a result.
@@ -142,7 +142,7 @@ impl Report<'_, '_> {
         lost.iter().take(MAX_CASES).map(case).collect()
     }
 
-    /// Returns the widest jumps. All of them are back, or all over messages.
+    /// Returns the widest jumps as cases of the result. Either all of the `jumps` go back, or all skip messages.
     pub(super) fn jumps(&self, jumps: &[Jump]) -> Value {
         let mut jumps = jumps.to_vec();
         jumps.compact_sort_by_key(Jump::delta);

@@ -27,17 +27,18 @@ pub(super) struct Returned<'h> {
 }
 
 impl Answer {
-    /// Whether a client may get this where the model answers that.
+    /// Whether a client may get this answer when the model's answer is `of_model`. Unlike `matches`, this allows a node to refuse
+    /// a request for reasons that the model does not know.
     pub fn fits(&self, of_model: &Self) -> bool {
         self.borrowed().fits(of_model.borrowed())
     }
 
-    /// Whether the model has answered this, as far as it specifies it.
+    /// Whether this answer equals `of_model`. The data of an error is compared only if the model specifies any.
     pub fn matches(&self, of_model: &Self) -> bool {
         self.borrowed().matches(of_model.borrowed())
     }
 
-    /// Returns it without the data of an error.
+    /// Converts the answer to a `Reply`, which drops the data of an error.
     ///
     /// # Errors
     /// If it is one.
@@ -51,7 +52,7 @@ impl Answer {
 }
 
 impl<'h> Returned<'h> {
-    /// Returns what a completion has to compare with a model, if anything.
+    /// Returns the reply in a completion, or `None` if the completion has nothing to compare with a model.
     pub(super) fn of(completion: &'h Operation) -> Option<Self> {
         if completion.kind == Kind::Ok {
             return Some(Self { error: None, data: &completion.value });

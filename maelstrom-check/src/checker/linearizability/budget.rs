@@ -2,23 +2,23 @@
 
 use crate::limits;
 
-/// What a search may still use. Nothing here is a time, so that verdicts do not depend on the machine.
+/// The steps and memory that a search may still use. There is no time limit, so that verdicts do not depend on the machine.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Budget {
-    /// How often a call is tried, or a configuration compared with another.
+    /// The remaining steps. A step is one attempt to linearize a call, or one comparison of two configurations.
     pub(super) steps: u64,
     /// The memory of configurations. It is free again when the search ends.
     pub(super) bytes: u64,
 }
 
 impl Default for Budget {
-    /// Some seconds, and a GiB, unless memory is scarce.
+    /// Returns enough steps for a few seconds of searching, and 1 GiB, or less if memory is scarce.
     fn default() -> Self {
         Self { steps: 400_000_000, bytes: limits::of_search() as u64 }
     }
 }
 
-/// A budget has ended before the work.
+/// The error for a search that has used up its budget before it finished.
 pub(super) struct Exhausted;
 
 impl Budget {
@@ -103,7 +103,7 @@ impl Rounds {
         Some(self.share)
     }
 
-    /// Takes the steps that have decided an object.
+    /// Deducts the steps that it took to decide an object.
     pub(super) fn pay(&mut self, steps: u64) {
         self.left = self.left.saturating_sub(steps);
     }

@@ -12,16 +12,16 @@ use crate::{
 };
 
 const MAX_NAMED_SUSPECTS: usize = 4;
-/// The reader of a file looks each one up.
+/// The maximum number of suspects that an explanation names for a history file. It is low, as the reader has to look each one up.
 const MAX_NAMED_IN_FILE: usize = 2;
 
-/// How many calls of each kind are tried as suspects, the last ones before the failure. Each takes a search from the start,
-/// so that with a long prefix there are fewer.
+/// The bounds on how many successful calls, and how many failed ones, are tried as suspects. The last calls before the failure
+/// are tried. Each takes a search from the start, so fewer are tried after a long prefix.
 const MIN_TRIED: usize = 2;
 const MAX_TRIED: usize = 40;
-/// How many calls the searches of each kind linearize together.
+/// The approximate number of calls that all searches for one kind of suspect may linearize in total.
 const MAX_LINEARIZED: usize = 100_000;
-/// What each of these searches gets for a call of the prefix, beyond a hundredth of the budget.
+/// The steps that a search for a suspect gets for each call of the prefix, in addition to a hundredth of the budget.
 const STEPS_PER_CALL: u64 = 200;
 
 /// The calls on an object that are not linearizable.
@@ -59,8 +59,8 @@ impl<S: Specification> Counterexample<'_, S> {
         }
     }
 
-    /// Adds the suspects to the failure. Returns its evidence, and what the explanation has to say of them. As this takes many
-    /// searches, it is done for one object only.
+    /// Finds the suspects and adds them to `failure`. Returns the evidence, and a remark on the suspects for the explanation. As
+    /// this takes many searches, it is done for one object only.
     pub(super) fn investigate(
         &self,
         failure: &mut LinearizationFailure,
@@ -156,7 +156,7 @@ impl<S: Specification> Counterexample<'_, S> {
         (true, effective)
     }
 
-    /// `the write of 2 by process 1 that ended at 30 ms`.
+    /// Describes a suspect: `the write of 2 by process 1 that ended at 30 ms`.
     fn suspect(&self, call: Call, ended: &str) -> String {
         let what = self.specification.noun(call.effect);
         let time = self.moment(call.completed);

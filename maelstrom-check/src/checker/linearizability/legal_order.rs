@@ -15,7 +15,7 @@ use crate::checker::{
     format,
 };
 
-/// The number of the order's last calls that are listed, and of the calls outside it.
+/// The maximum numbers of calls that are listed: from the end of the order, and from outside it.
 const MAX_PLACED: usize = 40;
 const MAX_UNPLACED: usize = 12;
 

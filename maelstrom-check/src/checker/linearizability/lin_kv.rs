@@ -62,8 +62,8 @@ pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
     check(history, options, budget(options)).unwrap_or_else(CheckResult::failed)
 }
 
-/// Like [`check_lin_kv`], for registers with an `initial` value by key. With an `object`, the history has one key that
-/// stands for it, and explanations speak of the object.
+/// Like [`check_lin_kv`], but `initial` returns the initial value of each key. If `object` is given, the history has a single key
+/// that represents that object, and explanations name the object instead of the key.
 #[cfg(feature = "edn")]
 pub(crate) fn check_recorded_registers<'h>(
     object: Option<SingleObject>,

@@ -30,7 +30,8 @@ pub trait StateMachine {
     /// If the specification does not cover the request.
     fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError>;
 
-    /// Returns the state after the last request. Most replies are not the recorded one, so this is a step of its own.
+    /// Returns the state after the last request. This is separate from `reply`, because most replies differ from the recorded
+    /// one, and then the state is not needed.
     fn next_state(&mut self) -> State;
 
     /// Returns a state as counterexamples show it.
@@ -46,7 +47,7 @@ pub struct Request<'h> {
     pub fields: &'h Value,
 }
 
-/// `` `balance {"account":"a"}` ``.
+/// Formats the request as `` `balance {"account":"a"}` ``.
 impl fmt::Display for Request<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.fields {
@@ -92,7 +93,7 @@ pub(super) fn check(
     result.warn(errors.warnings().into_iter().map(|text| Warning::new(Quirk::UncheckedRefusals, text, 1)))
 }
 
-/// Searches for a legal order. In that, the model has to give the `strict` refusal wherever a node has.
+/// Searches for a legal order. If `strict` is given, the model has to return that refusal wherever a node returned it.
 fn linearize(
     history: &History,
     start: Start<'_>,
@@ -114,7 +115,7 @@ fn linearize(
     check(|_, _| None).or_else(|_| check(sender_of)).unwrap_or_else(CheckResult::failed)
 }
 
-/// Returns the sender that the model is told for a process.
+/// A function that returns the sender that is passed to the model for the requests of a process.
 type Senders = fn(&History, Process) -> Option<&str>;
 
 /// A request and its reply.
@@ -228,7 +229,7 @@ pub fn is_error_about_state(name: &str) -> bool {
     matches!(name, "key-does-not-exist" | "key-already-exists" | "precondition-failed")
 }
 
-/// Says how a test leaves a type of request out of its model.
+/// Returns advice on how to exclude requests of type `f` from a test's model.
 pub fn outside_model_advice(f: &str) -> String {
     format!("if it changes nothing that the model specifies, add `.outside_model([\"{f}\"])`")
 }

@@ -23,7 +23,7 @@ const REPLY_COST: u64 = 1_000;
 pub(super) struct ModelRun<'o, 'h> {
     exchanges: &'o Exchanges<'h>,
     machine: RefCell<Box<dyn Receiver>>,
-    /// The states after calls, which are computed once.
+    /// A cache of the state after each effect in each state; `None` if the effect is not legal there.
     known: RefCell<HashMap<(Effect, State), Option<State>>>,
     error: RefCell<Option<CheckError>>,
 }

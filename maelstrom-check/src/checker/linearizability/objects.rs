@@ -19,12 +19,12 @@ use crate::{
 /// An object, such as the register of a key, with the calls on it.
 pub(super) struct Object<'h, D> {
     pub(super) key: &'h Value,
-    /// As explanations name it: `key 0`.
+    /// The object's name in explanations: `key 0`.
     pub(super) name: String,
     pub(super) calls: Calls,
     /// Calls that failed, by invocation.
     pub(super) failed: Vec<Call>,
-    /// What its specification is made from.
+    /// The data from which the object's specification is built.
     pub(super) data: D,
 }
 
@@ -49,7 +49,7 @@ pub(super) struct ObjectResult<'h> {
     pub(super) verdict: Verdict,
     explanation: Option<String>,
     failure: Option<LinearizationFailure>,
-    /// How many calls are linearizable, if not all are.
+    /// The length of the longest linearizable prefix of the successful calls, if the object is invalid.
     prefix: usize,
 }
 
@@ -184,8 +184,8 @@ fn fields(results: &[ObjectResult<'_>], verdict: Verdict) -> Vec<(&'static str, 
     fields
 }
 
-/// Returns the results for all items, in their order. Uses all cores only if there is much to do, as many tests run at a
-/// time.
+/// Applies `work` to each item, and returns the results in order. Uses several cores only if `size`, the total number of calls,
+/// is large, since many tests run at a time.
 fn in_parallel<'i, T: Sync, R: Send>(
     items: &'i [T],
     size: usize,

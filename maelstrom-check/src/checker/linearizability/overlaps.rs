@@ -111,9 +111,8 @@ impl<'c> Overlaps<'c> {
         self.invoked[configuration.at.prefix] > 0
     }
 
-    /// Returns the configurations that follow with an indeterminate call, or with a successful one. The first is that of
-    /// the call that completed first, but calls that change nothing here come before all others, as they may not be legal
-    /// later.
+    /// Returns the configurations that result from linearizing one more call: an indeterminate one if `is_guess`, or else a
+    /// successful one. Calls that keep the state come first, as they may not be legal later; then the call that completed first.
     pub(super) fn following(
         &self,
         specification: &impl Specification,

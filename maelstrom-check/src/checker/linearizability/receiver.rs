@@ -29,7 +29,7 @@ pub trait Receiver: StateMachine {
         })
     }
 
-    /// Sets the client from which the next messages come. Without one, a machine that needs it fails.
+    /// Sets the client from which the next messages come. If it is `None`, a machine that needs the sender returns an error.
     fn set_sender(&mut self, _sender: Option<&str>) {}
 }
 

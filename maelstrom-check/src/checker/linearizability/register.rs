@@ -24,10 +24,10 @@ pub(super) const INITIAL: State = 0;
 /// A register: its values are numbered as states of the search, and what calls do to it as effects.
 pub(super) struct Register<'h> {
     key: &'h Value,
-    /// What it stands for, if the history had no keys. Then explanations don't mention the key.
+    /// The object that the register represents, if the history had no keys. Then explanations don't mention the key.
     single: Option<SingleObject>,
     values: Numbers<&'h Value>,
-    /// The number of null.
+    /// The state that represents the value null.
     null: State,
     accesses: Numbers<Access>,
 }
@@ -45,7 +45,7 @@ pub(super) enum Access {
 }
 
 impl Access {
-    /// Returns the value that the register must have before it, if only one will do.
+    /// Returns the value that the register must have before this access, if the access requires one particular value.
     pub(super) fn expected(self) -> Option<State> {
         match self {
             Self::Read(value) | Self::Cas(value, _) => Some(value),
@@ -54,7 +54,7 @@ impl Access {
         }
     }
 
-    /// Returns the value that the register has after it, if that is known.
+    /// Returns the value that the register has after this access, if that is known.
     pub(super) fn result(self) -> Option<State> {
         match self {
             Self::Read(value) | Self::Write(value) | Self::Cas(_, value) => Some(value),
@@ -63,7 +63,7 @@ impl Access {
         }
     }
 
-    /// Returns the value after it, if it is legal where the register has this one.
+    /// Returns the value after this access to a register that holds `value`, or `None` if the access is not legal then.
     pub(super) fn apply(self, value: State) -> Option<State> {
         match self {
             Self::Differs(other) => (value != other).then_some(value),
@@ -81,7 +81,7 @@ impl Access {
         matches!(self, Self::Missing | Self::Differs(_))
     }
 
-    /// Returns what it has observed, if it was refused with the error of this name.
+    /// Returns what this access reveals about the register if it was refused with the error named `error`.
     fn refused_with(self, error: &str, null: State) -> Option<Self> {
         match (error, self) {
             ("key-does-not-exist", _) if null == INITIAL => Some(Self::Missing),
@@ -99,8 +99,8 @@ impl<'h> Register<'h> {
         Self::of_history(history, None, &|_| &NULL)
     }
 
-    /// Like [`of_keys`](Self::of_keys), for registers with an `initial` value by key. With `single`, the history has one key, which
-    /// stands for that object.
+    /// Like [`of_keys`](Self::of_keys), but `initial` returns the initial value of each key. If `single` is given, the history
+    /// has a single key, which represents that object.
     pub(super) fn of_history(
         history: &'h History,
         single: Option<SingleObject>,

@@ -77,7 +77,8 @@ pub(super) struct Frontier {
     /// The length of the prefix. The call at this index was never linearized together with all calls before
     /// it.
     pub(super) prefix: usize,
-    /// All states that are possible after it. A search that knows more than to try orders may leave impossible ones in.
+    /// All states that are possible after the prefix. A specialized search, such as that for registers, may include impossible
+    /// ones.
     pub(super) states: BTreeSet<State>,
     /// One configuration for each of up to [`MAX_ENDS`] of these states.
     pub(super) ends: Vec<End>,
@@ -90,7 +91,7 @@ pub(super) struct End {
 }
 
 pub(super) const MAX_ENDS: usize = 10;
-/// By how many successful calls an indeterminate one has to extend the prefix.
+/// The cost of linearizing an indeterminate call, as the number of successful calls by which the prefix has to grow to offset it.
 const GUESS_COST: usize = 8;
 
 /// The calls that are linearized, and the state after them.
@@ -100,7 +101,7 @@ pub(super) struct Configuration {
     /// The indeterminate calls that are linearized, and their number.
     pub(super) indeterminate: Bits,
     pub(super) guesses: usize,
-    /// The place in the search's trail of the configuration that it follows.
+    /// The index in the search's trail of the configuration from which this one was derived.
     parent: Option<usize>,
 }
 
@@ -172,9 +173,9 @@ pub(super) fn path_to(
 struct Search<'c, S> {
     specification: &'c S,
     overlaps: &'c Overlaps<'c>,
-    /// The length of the prefix at which it ends.
+    /// The prefix length at which the search stops.
     goal: usize,
-    /// The configurations that were explored, if the way to one is wanted.
+    /// The explored configurations, recorded only if the caller wants the path to one of them.
     trail: Option<Vec<Configuration>>,
     /// The tasks that are left, by their cost.
     tasks: BTreeMap<isize, Vec<Task>>,
@@ -189,9 +190,9 @@ struct Search<'c, S> {
 
 /// A task of the search: how to continue from a configuration.
 enum Task {
-    /// Explore it, and push those that follow with a successful call.
+    /// Explore the configuration, and push those that result from linearizing one more successful call.
     Explore(Configuration),
-    /// Push those that follow with an indeterminate call.
+    /// Push the configurations that result from linearizing one more indeterminate call.
     Guess(Configuration),
 }
 
@@ -267,7 +268,8 @@ impl<'c, S: Specification> Search<'c, S> {
         self.bytes += self.bytes_each;
     }
 
-    /// Pushes the configurations that follow with an indeterminate call, or with a successful one.
+    /// Pushes the configurations that result from linearizing one more call: an indeterminate one if `is_guess`, or else a
+    /// successful one.
     fn push_next(&mut self, configuration: &Configuration, is_guess: bool) {
         let next = self.overlaps.following(self.specification, configuration, is_guess, &mut self.steps);
         // The first one is explored first.

@@ -62,7 +62,8 @@ pub(super) trait Specification: Sized {
         search::search(self, calls, budget)
     }
 
-    /// Returns whether there is such an order, if the budget suffices. It can be quicker, as it explains nothing.
+    /// Returns whether the calls are linearizable, or `None` if the budget runs out. This can be quicker than `search`, as it
+    /// builds no counterexample.
     fn is_linearizable(&self, calls: &Calls, budget: &mut Budget) -> Option<bool> {
         self.search(calls, budget).is_linearizable()
     }
@@ -75,7 +76,7 @@ pub(super) trait Specification: Sized {
 
     fn value(&self, state: State) -> Value;
 
-    /// What a client did: `read 2 from key 0`.
+    /// Describes a call as a verb phrase: `read 2 from key 0`.
     fn action(&self, effect: Effect) -> String;
 
     /// Describes a call as a noun phrase: `the read of 2`.

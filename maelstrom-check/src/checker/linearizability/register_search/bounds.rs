@@ -7,38 +7,39 @@ use super::{
     window::Window,
 };
 
-/// How far beyond the place where it was stuck a sweep keeps its width. What was hard there is often still in flight.
+/// The number of calls beyond the point where a sweep was stuck for which the next attempt keeps its larger width. The calls that
+/// made that point hard are often still in flight.
 const RUN_OUT: usize = 16;
 
 /// The width of the one sweep that seeks a refutation in the rest of the history.
 const WIDTH_AHEAD: usize = 4;
 
-/// How hard an attempt tries. Each level goes back twice as far, with twice the configurations.
+/// The effort level of an attempt. Each level restarts from twice as far back, and keeps twice as many configurations.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 pub(super) struct Effort(pub(super) u32);
 
 impl Effort {
-    /// Most places where a sweep is stuck need no more than this, so no refutation is tried before.
+    /// The lowest effort at which a refutation is tried. Most points where a sweep is stuck need no more effort than this.
     const REFUTING: Self = Self(3);
-    /// From here on it is worth seeking a refutation of a later call, which may be easier.
+    /// The lowest effort at which the search also tries to refute a later call, which may be easier.
     const LOOKING_AHEAD: Self = Self(5);
 
     fn width(self) -> usize {
         2_usize.saturating_pow(self.0)
     }
 
-    /// Returns where an attempt to get to a prefix begins.
+    /// Returns the earlier prefix from which an attempt to reach `prefix` restarts.
     fn start(self, prefix: usize) -> usize {
         prefix.saturating_sub(self.width().saturating_mul(8))
     }
 }
 
-/// What is known of the longest prefix.
+/// The lower and the upper bound on the longest linearizable prefix, with the state of the search that tightens them.
 pub(super) struct Bounds<'p> {
     pub(super) sweep: Sweep<'p>,
-    /// The longest trail that has dropped configurations. Its prefix is linearizable.
+    /// The longest trail of the sweeps that drop excess configurations. Its prefix is linearizable.
     pub(super) found: Trail,
-    /// A trail that has merged them.
+    /// The trail of the sweeps that merge excess configurations. A prefix that it can't reach is not linearizable.
     pub(super) relaxed: Trail,
     /// A call that is not linearizable with those before it.
     pub(super) refuted: Option<usize>,
@@ -48,7 +49,7 @@ pub(super) struct Bounds<'p> {
 }
 
 impl<'p> Bounds<'p> {
-    /// Returns `None` if too many calls overlap for a sweep.
+    /// Creates the initial bounds. Returns `None` if too many calls overlap for a sweep.
     pub(super) fn new(problem: Problem<'p>, refuted: Option<usize>, budget: Budget) -> Option<Self> {
         let window = Window::new(problem)?;
 
@@ -73,7 +74,8 @@ impl<'p> Bounds<'p> {
         Ok(false)
     }
 
-    /// Makes one attempt to get further than before, and if it fails, one to show that none can.
+    /// Makes one attempt to linearize a longer prefix. If that fails and the effort is high enough, tries to prove that none
+    /// exists.
     pub(super) fn tighten(&mut self) -> Result<(), Exhausted> {
         let (stuck, end, effort) = (self.found.last.prefix, self.end(), self.effort);
         self.effort.0 += 1;
@@ -98,7 +100,7 @@ impl<'p> Bounds<'p> {
         Ok(())
     }
 
-    /// Returns a trail that leaves the one that was found before `stuck`, and goes up to `goal` if it can.
+    /// Rewinds the `found` trail to a prefix before `stuck`, and extends it again towards `goal` with the given effort.
     pub(super) fn attempt(&mut self, stuck: usize, goal: usize, effort: Effort) -> Result<Trail, Exhausted> {
         let mut attempt = self.found.rewound(effort.start(stuck));
 
@@ -106,7 +108,7 @@ impl<'p> Bounds<'p> {
         Ok(attempt)
     }
 
-    /// Takes the relaxed trail to a prefix, or else refutes the call at which it ends.
+    /// Extends the `relaxed` trail to the prefix `goal`. If it ends earlier, records the call at which it ends as refuted.
     pub(super) fn relax(&mut self, goal: usize, effort: Effort) -> Result<(), Exhausted> {
         let start = effort.start(goal);
 
@@ -118,7 +120,7 @@ impl<'p> Bounds<'p> {
         Ok(())
     }
 
-    /// Records where a relaxed trail has ended, unless that is its goal.
+    /// Records the call at `reached` as refuted if a relaxed trail ended there, before its `goal`.
     fn refute_unless(&mut self, reached: usize, goal: usize) {
         if reached < goal {
             self.refuted = Some(self.refuted.map_or(reached, |refuted| refuted.min(reached)));

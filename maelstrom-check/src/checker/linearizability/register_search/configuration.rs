@@ -59,7 +59,8 @@ impl Configuration {
         self.written_at = window.now();
     }
 
-    /// Whether whatever can follow the other configuration can follow this one: it owes no more, and has no less to pay with.
+    /// Whether every continuation of `other` is also possible from this configuration: it has the same value, no more calls that
+    /// must be linearized, and no fewer that may be.
     pub(super) fn dominates(&self, other: &Self) -> bool {
         self.value == other.value
             && self.owed & !other.owed == 0
@@ -68,7 +69,8 @@ impl Configuration {
             && self.used.is_subset(&other.used)
     }
 
-    /// Makes this configuration dominate another one with the same value, too. It may be one that no order leads to.
+    /// Relaxes this configuration so that it also dominates `other`, which has the same value. No real order may lead to the
+    /// result.
     pub(super) fn merge(&mut self, other: &Self) {
         self.owed &= other.owed;
         self.available |= other.available;
@@ -77,8 +79,8 @@ impl Configuration {
         self.used.intersect(&other.used);
     }
 
-    /// Guesses how hard it is to go on from here. It is less than that of the configurations which this one dominates, if
-    /// they differ in a call.
+    /// Returns a heuristic cost of continuing from this configuration. The cost is lower than that of any configuration that this
+    /// one dominates, if the two differ in a call.
     pub(super) fn handicap(&self, window: &Window<'_>) -> u32 {
         let observers = (self.owed & !window.writes).count_ones();
         let writes = (self.owed & window.writes).count_ones();

@@ -12,10 +12,10 @@ use super::{
 };
 use crate::checker::compact::CompactSort;
 
-/// The efforts that are spent on telling which values are possible.
+/// The effort levels that are tried in turn to determine which values are possible.
 const EFFORTS: [Effort; 5] = [Effort(2), Effort(3), Effort(4), Effort(5), Effort(6)];
 
-/// Returns what the necessary conditions say of the values before a call that is not linearizable.
+/// Returns the frontier before the call at `prefix`, which is not linearizable, using only the necessary conditions in `sources`.
 pub(super) fn without_search(problem: Problem<'_>, prefix: usize) -> Frontier {
     let misfit = problem.access(problem.calls.ok[prefix]);
 
@@ -24,8 +24,8 @@ pub(super) fn without_search(problem: Problem<'_>, prefix: usize) -> Frontier {
     Frontier { prefix, states, ends: Vec::new() }
 }
 
-/// Returns the frontier of calls that are refuted. If the budget ends before, it is still true but says less: an earlier
-/// call may not be linearizable either, and some of the values may be impossible. Those of its ends never are.
+/// Returns the frontier for calls that are known not to be linearizable. If the budget runs out, the frontier is less precise: an
+/// earlier call may not be linearizable either, and some of its `states` may be impossible. Those in `ends` are always possible.
 pub(super) fn search(bounds: &mut Bounds<'_>) -> Frontier {
     while bounds.refuted != Some(bounds.found.last.prefix) && bounds.tighten().is_ok() {}
 
@@ -37,7 +37,7 @@ pub(super) fn search(bounds: &mut Bounds<'_>) -> Frontier {
     frontier
 }
 
-/// Finds orders for the values of a frontier and removes impossible ones, until each is the one or the other.
+/// Tries to decide each value of a frontier: either finds an order that leads to it, or removes it as impossible.
 fn narrow(bounds: &mut Bounds<'_>, frontier: &mut Frontier) -> Result<(), Exhausted> {
     let prefix = frontier.prefix;
     let mut certain = values_after(&bounds.found.last, &mut bounds.sweep, &mut frontier.ends)?;

@@ -33,7 +33,7 @@ use super::{
 const GENERAL_STEPS: u64 = 5_000;
 const GENERAL_STEPS_PER_CALL: u64 = 30;
 
-/// Up to this number of calls, the general search is done before a sweep is set up.
+/// The maximum number of calls for which `is_linearizable` tries the general search before it sets up a sweep.
 const FEW_CALLS: usize = 16;
 
 /// The steps that go into a counterexample once the verdict is known: a fixed number, plus a number for each
@@ -113,7 +113,8 @@ pub(super) fn is_linearizable(
     is_linearizable
 }
 
-/// Returns `None` if too many calls overlap for a sweep. `refuted` is a call that is known not to be linearizable.
+/// Searches for a linearization by sweeps. Returns `None` if too many calls overlap for a sweep. `refuted` is a call that is
+/// already known not to be linearizable.
 fn by_sweeps(problem: Problem<'_>, refuted: Option<usize>, budget: &mut Budget) -> Option<Outcome> {
     let mut bounds = Bounds::new(problem, refuted, *budget)?;
 

@@ -51,15 +51,15 @@ pub(super) struct Moves<'w, 'p> {
     pub(super) following: &'w mut Vec<Configuration>,
 }
 
-/// What the due call does where it is put.
+/// The effect of the due call, which is the next to complete: the value that it needs, and the value that it leaves.
 #[derive(Clone, Copy)]
 struct Due {
-    /// A write takes any value.
+    /// The value that the register must have before the call; `None` for a write, which accepts any value.
     expected: Option<State>,
     result: State,
 }
 
-/// Where sequences of cas lead.
+/// The configurations that sequences of cas calls reach from one configuration.
 struct Walk {
     found: Vec<Configuration>,
     /// Whether the capacity was exceeded, so that a merged configuration has to stand in for the rest.
@@ -111,8 +111,8 @@ impl Moves<'_, '_> {
         Ok(())
     }
 
-    /// Returns the other values that one call can give the register. A refusal that is owed excludes the
-    /// current one.
+    /// Returns the values other than the current one that a single call can give the register. They are the candidates for a
+    /// refused cas that is not linearized yet, which can't have seen the current value.
     fn next_values(&mut self, from: &Configuration) -> Result<BTreeSet<State>, Exhausted> {
         let window = self.window;
         self.budget.try_spend(1 + window.groups.len() as u64)?;
@@ -198,8 +198,8 @@ impl Moves<'_, '_> {
         self.budget.try_spend(CONFIGURATION_COST)
     }
 
-    /// Returns where sequences of cas lead from a configuration, the short ones first. As all take effect at one moment,
-    /// it does not matter that a head is put together backwards.
+    /// Returns the configurations that sequences of cas calls reach from `start`, the short sequences first. All these calls take
+    /// effect at one moment, so it does not matter that the head of a chain is built backwards.
     fn walk(&mut self, start: &Configuration, direction: Direction, place: Place) -> Result<Walk, Exhausted> {
         let mut found: Vec<Configuration> = Vec::new();
         let mut from = start.clone();
@@ -242,7 +242,7 @@ impl Moves<'_, '_> {
         Ok(Walk { found, needs_merge: false })
     }
 
-    /// Returns the cas that lead on from a configuration, without those that others can replace.
+    /// Returns the cas calls that can be linearized next from a configuration, except those that another call can replace.
     fn choices(&self, from: &Configuration, direction: Direction, place: Place) -> Vec<Choice> {
         let of_value = self.window.of(from.value);
         let Cas { ok, indeterminate } = match direction {
@@ -260,8 +260,9 @@ impl Moves<'_, '_> {
         choices.filter(|choice| !each(ok).any(|slot| self.replaces(slot, *choice, from))).collect()
     }
 
-    /// Whether the cas in a slot can be taken in place of another one with the same effect. In an order that takes the other
-    /// one here, the two can be swapped if that one can wait as long as this one, and may be left out if this one may.
+    /// Whether the cas in `slot` can be linearized instead of `other`. It can if both have the same effect, `other` can be
+    /// delayed at least as long, and `other` may be left out whenever this cas may. Any order that takes `other` here can then
+    /// swap the two.
     ///
     /// The order may have this one in a hidden chain, where the other one was invoked too late to be. But all calls of that
     /// chain are in flight, so it can be here instead: this cas and the rest of the chain, then the chain's beginning and
@@ -291,7 +292,8 @@ impl Moves<'_, '_> {
         }
     }
 
-    /// Returns one of equal indeterminate calls. They never complete, so each replaces the others.
+    /// Returns the first unused call in a group of equal indeterminate calls, if it was invoked in time for `place`. Such calls
+    /// never complete, so they are interchangeable.
     fn first_unused(&self, group: Group, from: &Configuration, place: Place) -> Option<Choice> {
         let number = from.used.first_unused(group)?;
         let is_invoked = self.window.indeterminate[number].invoked < self.until(from, place);
@@ -340,8 +342,8 @@ fn eligible(from: &Configuration, place: Place) -> Slots {
     }
 }
 
-/// Returns a configuration that dominates whatever calls at a place could make of this one: it owes none of them, and has
-/// used none up.
+/// Returns a configuration that dominates every result of linearizing more calls at `place`: none of those calls is required any
+/// more, and all remain available.
 fn dominating(mut configuration: Configuration, place: Place) -> Configuration {
     configuration.owed &= !eligible(&configuration, place);
     configuration

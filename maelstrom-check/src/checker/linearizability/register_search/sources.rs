@@ -39,15 +39,16 @@ struct Sources<'p> {
 
 #[derive(Clone, Copy, Default)]
 struct OfValue {
-    /// How many of its sources are invoked.
+    /// The number of invoked calls that write this value.
     sources: usize,
-    /// By when the last of them has taken effect, if it ever does.
+    /// The position by which all of these calls have taken effect, if they ever do.
     deadline: usize,
-    /// How many cas have replaced it.
+    /// The number of cas calls that have replaced this value.
     replaced: usize,
 }
 
-/// Of some calls the one that was invoked last, and the last one that left another value.
+/// The latest invocation among some calls, with the value that its call left, and the latest invocation of a call that left a
+/// different value.
 #[derive(Clone, Copy, Default)]
 struct Latest {
     value: State,

@@ -26,7 +26,7 @@ pub(super) struct Layer {
     pub(super) configurations: Rc<[Configuration]>,
 }
 
-/// How far a sweep has come, with earlier layers to go back to. They are the sparser the further back they are.
+/// The progress of a sweep: its last layer, and earlier layers to rewind to. The further back, the fewer layers are kept.
 #[derive(Clone)]
 pub(super) struct Trail {
     excess: Excess,
@@ -65,7 +65,7 @@ impl Trail {
     }
 }
 
-/// Extends trails.
+/// The state of the beam search that extends trails: the calls in flight, and the remaining budget.
 pub(super) struct Sweep<'p> {
     pub(super) window: Window<'p>,
     pub(super) budget: Budget,

@@ -46,15 +46,15 @@ pub(super) struct OfValue {
     pub(super) indeterminate_writes: Group,
     pub(super) cas_to: Cas,
     pub(super) cas_from: Cas,
-    /// Whether any call in the history expects it.
+    /// Whether any call in the history requires the register to have this value.
     pub(super) is_expected: bool,
 }
 
-/// Calls of cas.
+/// The cas calls from one value, or to one value.
 #[derive(Clone, Default)]
 pub(super) struct Cas {
     pub(super) ok: Slots,
-    /// By their first invocation, which may be in the future.
+    /// The groups of indeterminate calls, ordered by their first invocation, which may be in the future.
     pub(super) indeterminate: Vec<Group>,
 }
 
@@ -68,7 +68,7 @@ pub(super) fn each(mut slots: Slots) -> impl Iterator<Item = usize> {
 }
 
 impl<'p> Window<'p> {
-    /// Returns the window after no call, unless more successful calls overlap than there are slots.
+    /// Creates the window in which no call has completed. Returns `None` if more successful calls overlap than there are slots.
     pub(super) fn new(problem: Problem<'p>) -> Option<Self> {
         let ok = &problem.calls.ok;
         let mut by_invocation: Vec<usize> = (0..ok.len()).collect();

@@ -37,7 +37,7 @@ struct Attempts {
     /// The index of the operation's invocation in the history.
     invocation: usize,
     unrefused: usize,
-    /// The end of the last attempt with an unknown outcome.
+    /// The completion of the last attempt whose outcome is unknown. It is recorded if no later attempt settles the operation.
     doubt: Option<Completion>,
 }
 
@@ -62,7 +62,7 @@ impl KeyedOperations {
         Some(attempts.invocation)
     }
 
-    /// Notes the invocation that a first attempt has recorded.
+    /// Begins to track an operation, given the index of the invocation that its first attempt has recorded.
     pub(crate) fn begin(&mut self, call: KeyedCall, process: u64, invocation: usize) {
         self.0.insert(call, Attempts { process: Some(process), invocation, unrefused: 1, doubt: None });
     }
@@ -95,7 +95,7 @@ impl KeyedOperations {
         is_definite.then_some(process)
     }
 
-    /// Completes the operations that are in doubt, since no further attempt will come.
+    /// Completes the operations whose outcome is still unknown, since no further attempt will come.
     pub(crate) fn close(self, mut recorder: Recorder<'_>) {
         for (call, Attempts { process, doubt, .. }) in self.0 {
             if let (Some(process), Some(doubt)) = (process, doubt) {

@@ -7,7 +7,7 @@ use smol_str::{SmolStr, format_smolstr};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct HandlerName {
     kind: Kind,
-    /// As it stands in a sentence: `` the event `tick` ``.
+    /// The handler's name as it appears in a sentence: `` the event `tick` ``.
     text: SmolStr,
 }
 

@@ -27,7 +27,8 @@ pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
     })
 }
 
-/// Prints only the first panic at each place. A handler can panic in each request of each seed, and the run counts those.
+/// Runs `work`, printing only the first panic at each source location. A handler can panic in each request of each seed, and the
+/// run counts those panics.
 pub(crate) fn once_at_each<T>(sites: &PanicSites, work: impl FnOnce() -> T) -> T {
     install_hook();
     sites.during(work)

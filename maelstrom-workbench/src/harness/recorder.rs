@@ -194,7 +194,7 @@ impl Recorder<'_> {
         self.run.faults.lasting.push((self.history_time(), step));
     }
 
-    /// Each step of the nemesis has two entries: what was asked for, and what was done.
+    /// Appends the two history entries of a step of the nemesis: what was asked for, and what was done.
     fn nemesis_entries(&mut self, name: &str, asked: Value, done: Value, further: Further) {
         self.push(self.entry(Process::Nemesis, Kind::Info, name, asked));
         self.push(Operation { further, ..self.entry(Process::Nemesis, Kind::Info, name, done) });

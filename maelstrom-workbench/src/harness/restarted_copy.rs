@@ -31,10 +31,11 @@ use super::{
 };
 use crate::base::journal::is_client;
 
-/// The year has several jumps, so that timers can set further timers.
+/// The number of jumps in which a year passes. There are several, so that timers can set further timers.
 const JUMPS: u32 = 8;
 const JUMP: Duration = Duration::from_secs(46 * 86_400);
-/// A node with more handlers or steps in one jump may never catch up. It is below the number at which the runtime slows timers down.
+/// The maximum number of handlers or steps in one jump. A node with more may never catch up. The limit is below the number at
+/// which the runtime slows timers down.
 const MAX_WORK_PER_JUMP: usize = 400;
 
 const REMEDY: &str = "Keep what this depends on in a durable field or in `DurableTimers`, or rebuild it in `#[loaded]`. \
@@ -75,7 +76,8 @@ impl<'t> RestartedCopies<'t> {
         }
     }
 
-    /// Returns a warning for each comparison that it could never make.
+    /// Compares each incarnation of the node with a restarted copy, and fails at the first mismatch. Returns a warning for each
+    /// kind of comparison that could never be made.
     pub(crate) fn check(&self) -> Result<Vec<Diagnostic>, Mismatch> {
         self.incarnations.iter().try_for_each(|incarnation| self.check_incarnation(incarnation))?;
 
@@ -133,7 +135,7 @@ impl<'t> RestartedCopies<'t> {
         Instance { engine: (self.create)(incarnation.start.clone(), Rc::clone(&handlers)), handlers }
     }
 
-    /// Returns `None` if the copy has work left after its start.
+    /// Starts a copy of the node as if it had restarted at `point`. Returns `None` if the copy has work left after its start.
     fn copy(
         &self,
         incarnation: &NodePast,
@@ -211,7 +213,7 @@ impl Mismatch {
 }
 
 impl Instance {
-    /// Drops all other output.
+    /// Takes the engine's output, and returns the replies in it by their requests. Drops all other output.
     fn take_replies(&mut self) -> BTreeMap<RequestId, Json> {
         let mut output = Output::default();
         self.engine.take_output(&mut output);
@@ -223,7 +225,7 @@ impl Instance {
         output.messages().filter_map(reply).collect()
     }
 
-    /// A retry is answered without a handler, by rules that depend on restarts.
+    /// Whether a handler has run. A retry is answered without a handler, by rules that depend on restarts.
     fn has_handled(&self) -> bool {
         self.handlers.get() > 0
     }

@@ -39,7 +39,7 @@ pub(crate) struct Served {
 }
 
 impl Services {
-    /// With `compat`, they have Maelstrom's quirks.
+    /// Creates all services. With `compat`, they have Maelstrom's quirks.
     pub(crate) fn new(compat: bool) -> Self {
         Self(service::all(compat))
     }
@@ -79,7 +79,7 @@ impl Services {
     }
 }
 
-/// In traces of version 1 a hash of this text seeds the services.
+/// Formats the list of services. In traces of version 1, a hash of this text seeds the services.
 impl fmt::Debug for Services {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

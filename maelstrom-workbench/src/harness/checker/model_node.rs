@@ -83,7 +83,7 @@ pub(crate) fn start_model<M: Model>() -> Box<dyn Receiver> {
     Box::new(ModelNode::<M>::new())
 }
 
-/// Like [`check_model`], without the model's type.
+/// Like [`check_model`], but not generic over the model's type.
 pub(crate) fn check_with(
     start: StartModel,
     history: &History,
@@ -108,15 +108,16 @@ pub(crate) struct ModelNode<M: Model> {
     output: Output,
     states: Numbers<Rc<ModelState<M>>>,
     sender: Option<String>,
-    /// What it has done that no specification may. Its engine is of no use after that.
+    /// What the model has done that a specification must not do, such as reading a clock. Its engine is unusable after that.
     flaw: Option<&'static str>,
 }
 
 struct ModelState<M> {
-    /// `None` if it has not started.
+    /// The model's own value, or `None` if the model has not started.
     node: Option<M>,
     stored: Snapshot,
-    /// The part that distinguishes states in `stored`. The rest follows from the node's durable fields.
+    /// The part of `stored` that is not the node's durable fields. Only this part is compared, since the rest follows from
+    /// `node`.
     beside_fields: Batch,
 }
 
@@ -295,7 +296,8 @@ fn refusal(completion: Option<&Operation>) -> Option<&str> {
     completion.filter(|it| it.kind == Kind::Fail)?.error_name().filter(|name| !is_error_about_state(name))
 }
 
-/// Returns the history in which each refused operation may have happened. What is wrong with that is no fault of the model.
+/// Returns a copy of the history in which each refused operation is marked as indefinite, so it may have happened. An anomaly in
+/// that copy can't be the model's fault.
 fn with_indefinite_refusals(history: &History) -> History {
     let mut lenient = History::new();
 

@@ -61,7 +61,8 @@ impl<'h> ModelReplay<'h> {
         })
     }
 
-    /// Returns its answers to the operations that have succeeded. It also gets the one-way messages, apart from those of one type.
+    /// Replays the history, and returns the model's answers to the operations that have succeeded. The model also gets the
+    /// one-way messages, except those of the type `lost`.
     pub(crate) fn answers_without(mut self, lost: Option<&str>) -> Vec<Option<Answer>> {
         let mut answers = Vec::new();
 

@@ -21,18 +21,21 @@ const MAX_ATTEMPTS: usize = 20;
 /// From this depth on, collections have at most one item, which keeps the values of recursive types small.
 const DEEP: usize = 3;
 const USUAL_LENGTHS: [u16; 12] = [0, 1, 1, 1, 1, 1, 2, 2, 2, 3, 4, 5];
-/// A long list has any of these lengths, or one just above a common limit, or one near a number in the source.
+/// The medium lengths for a long list. Its length may also be just above a common limit, or near a number in the node's source.
 const MEDIUM_LENGTHS: Range<u16> = 6..21;
 const ABOVE_COMMON_LIMITS: [u16; 4] = [21, 33, 65, 101];
-/// A greater number in the source is seldom the length of a list, and such lists would take most of the test's time.
+/// The greatest number in the node's source that is used as the length of a list. A greater one is seldom such a length, and such
+/// lists would take most of the test's time.
 const MAX_LITERAL_LENGTH: u16 = 256;
 
-/// The probabilities of a literal from the source: for a handler that keeps refusing, and in the runs that use literals anyway.
+/// The probabilities of using a literal from the node's source as an argument: for a handler that keeps refusing its calls, and
+/// in the runs that use literals anyway.
 const LITERAL_TEXT_IF_REFUSED: f64 = 0.5;
 const LITERAL_NUMBER_IF_REFUSED: f64 = 0.15;
 const LITERAL_ANYWAY: f64 = 0.15;
 
-/// The probabilities of keeping the source's value for a field: one that the node has made, and one that a client has chosen.
+/// The probabilities that a field reuses the matching value of the call in `source`: for a value that the node has generated, and
+/// for one that a client has chosen.
 const KEEP_MADE: f64 = 0.85;
 const KEEP_CHOSEN: f64 = 0.5;
 /// The probability of preferring the calls that share an argument with this one.
@@ -40,11 +43,12 @@ const PREFER_RELATED: f64 = 0.7;
 /// The possible numbers of latest candidates among which a value is drawn.
 const RECENT_CANDIDATES: [usize; 4] = [1, 3, 8, usize::MAX];
 
-/// The weights of each [`Class`], against [`Style::novelty`] for a new value.
+/// The weights with which each [`Class`] of earlier values is drawn. A new value has the weight [`Style::novelty`].
 const SUITED_MADE: f64 = 10.0;
 const SUITED_MADE_IN_FOLLOW_UP: f64 = 40.0;
 const SUITED_CHOSEN: f64 = 2.0;
-/// A run uses one of these for each field.
+/// The possible weights of values that the node has generated, but whose names don't suit the field. A run uses one of these
+/// weights for each field.
 const OTHER_MADE: [f64; 3] = [0.3, 1.0, 5.0];
 const OTHER_CHOSEN_TEXT: f64 = 1.5;
 const OTHER_CHOSEN_NUMBER: f64 = 0.4;
@@ -54,9 +58,9 @@ const NULL: f64 = 0.5;
 /// A class of earlier values.
 #[derive(Clone, Copy)]
 struct Class {
-    /// Whether their names suit the field.
+    /// Whether the names of the values match the name of the field that is being drawn.
     suits: bool,
-    /// Whether the node has made them.
+    /// Whether the node has generated the values, rather than a client.
     is_made: bool,
 }
 
@@ -66,16 +70,16 @@ pub(super) struct Arguments<'a> {
     pub(super) memory: &'a Memory,
     pub(super) random: &'a mut Stream,
     pub(super) unix_time: Duration,
-    /// Whether the handler has refused all calls so far, or the type the last value.
+    /// Whether the handler has refused all calls so far, or the argument's type keeps refusing the drawn values.
     pub(super) is_refused: bool,
     /// Whether the type has refused a value for this argument. Literals and long lists would seldom fare better.
     pub(super) is_retry: bool,
     pub(super) is_follow_up: bool,
-    /// The call that it follows up, or else the one from which the last value was taken.
+    /// The values of the earlier call that this call follows up, or else of the call from which the last value was taken.
     pub(super) source: Option<&'a [Known]>,
     /// The position within the long list that is being drawn.
     pub(super) long_list_index: Option<u16>,
-    /// The numbers and texts so far.
+    /// The numbers and texts that have been drawn for this call so far.
     pub(super) drawn: Vec<Known>,
 }
 
@@ -253,7 +257,8 @@ impl<'a> Arguments<'a> {
         self.note(name, value, same.and_then(|known| known.link.clone()))
     }
 
-    /// Adds a value to those of the call, and returns it as a schedule has it.
+    /// Records a value as drawn for this call. Returns its form in a schedule: the link if there is one, or else the escaped
+    /// value.
     fn note(&mut self, name: Name, value: Value, link: Option<Rc<str>>) -> Value {
         let scheduled = link.as_deref().map_or_else(|| escaped(value.clone()), Value::from);
 
@@ -285,7 +290,7 @@ impl<'a> Arguments<'a> {
         }
     }
 
-    /// Returns a value of an earlier call, unless it is the turn of a new one.
+    /// Returns a value of an earlier call to reuse for a field, or `None` if a new value is to be generated.
     fn known(&mut self, name: Name, shape: &Shape) -> Option<&'a Known> {
         // The items of a list would all be equal.
         let keeps_together = self.drawn.iter().all(|drawn| drawn.name != name.words);
@@ -344,7 +349,7 @@ impl<'a> Arguments<'a> {
         })
     }
 
-    /// Draws a class of earlier values, and returns its members, oldest first.
+    /// Draws a class of earlier values, and returns the values in that class, oldest first.
     fn candidates(&mut self, name: Name, shape: &Shape) -> Option<Vec<Candidate<'a>>> {
         let is_text = matches!(shape, Shape::Text(_) | Shape::RareText(_));
 

@@ -29,7 +29,7 @@ const MAX_REPLY_CHARS: usize = 200;
 pub(crate) struct Assessment {
     /// Why the verdict is unknown. A cause comes before what follows from it.
     pub(crate) causes: Vec<String>,
-    /// Each with the first seed that shows it, unless it is about all runs.
+    /// The warnings, each with the first seed that shows it, or with `None` if it is about all runs.
     pub(crate) warnings: Vec<(String, Option<u64>)>,
 }
 
@@ -48,7 +48,8 @@ struct Assessor<'a> {
 }
 
 impl Assessment {
-    /// A replayed schedule need not call all handlers, but has to fit them.
+    /// Assesses the outcomes of a test. With `is_replay`, untested handlers are not reported: a replayed schedule need not call
+    /// all handlers, but its calls have to fit them.
     pub(crate) fn of(outcomes: &Outcomes, load: &DerivedLoad, is_replay: bool) -> Self {
         let causes = outcomes.mismatches.iter().cloned().collect();
         let mut assessor =
@@ -137,7 +138,8 @@ impl Assessor<'_> {
             || self.outcomes.timers.warns_of(name)
     }
 
-    /// That is no failure, since the service may have only other clients.
+    /// Adds a warning for each handler with a reply that the typed client can't deserialize. That is not a failure, since the
+    /// service may have only other clients.
     fn add_unreadable_replies(&mut self) {
         for (kind, calls) in &self.outcomes.calls {
             // No reply tells which version has sent it, so any version's client may read it.
@@ -299,7 +301,7 @@ impl Assessor<'_> {
         Some(format!("{lack}. {}", self.remedy(handler, calls)))
     }
 
-    /// Describes how all replies of a handler have said no, if they have.
+    /// Describes how a handler has refused every call by the value of its reply (such as `false`), if it has.
     fn refusal_by_value(&self, handler: &Handler, successes: &Successes) -> Option<String> {
         let has = |fact| self.outcomes.has(&handler.kind, fact);
 
@@ -387,7 +389,7 @@ impl Assessor<'_> {
         handler.parameters.iter().any(|parameter| self.is_from_earlier_call(parameter))
     }
 
-    /// Whether a parameter is an id, or another value that a write brings about.
+    /// Whether the value for a parameter has to come from an earlier write, as an id does.
     fn is_from_earlier_call(&self, parameter: &Parameter) -> bool {
         let field = parameter.name.words;
         let takes_it = |handler: &Handler| handler.parameters.iter().any(|it| it.name.words == field);

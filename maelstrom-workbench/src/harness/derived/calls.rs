@@ -112,7 +112,7 @@ impl DerivedCalls {
         }
     }
 
-    /// Lets the next call draw another style.
+    /// Discards the current style of values, so that the next call draws a new one.
     pub(crate) fn forget_style(&mut self) {
         self.style = None;
     }
@@ -216,7 +216,7 @@ fn weight(handler: &Handler, source: Option<&[Known]>, counts: &BTreeMap<Words, 
     usual * if is_suited { 6.0 } else { 1.0 } / f64::from(1 + successes).sqrt()
 }
 
-/// A read leads to no new state.
+/// Returns the base weight of a handler. A read has half the weight of a write, since it leads to no new state.
 fn weight_of_kind(is_read: bool) -> f64 {
     if is_read { 0.5 } else { 1.0 }
 }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Value, base::random::hash};
 
-/// Tells the node's own words from the texts that its clients have made up.
+/// Distinguishes the words that the node itself produces from the texts that its clients have made up.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Vocabulary {
     of_clients: BTreeSet<u64>,
@@ -71,7 +71,8 @@ impl Vocabulary {
         mix([form, self.form_of_items(entries.into_iter())])
     }
 
-    /// Only two of the items' forms count, or a collection would have a form for each subset.
+    /// Hashes the form of a collection. Only the least and the greatest of the items' forms count, or a collection would have a
+    /// different form for each subset.
     fn form_of_items<'v>(&self, items: impl ExactSizeIterator<Item = &'v Value>) -> u64 {
         let length = items.len().min(2) as u64;
         let forms = items.map(|item| self.form(item));
@@ -89,13 +90,14 @@ pub(crate) fn mix<const N: usize>(parts: [u64; N]) -> u64 {
     })
 }
 
-/// The load's usual texts have one letter, and most ids have a digit.
+/// Whether a text looks like a word: 2 to 32 letters, underscores or hyphens. This excludes the load's usual texts, which have
+/// one letter, and most ids, which have a digit.
 fn has_only_letters(text: &str) -> bool {
     (2..=32).contains(&text.len())
         && text.bytes().all(|sign| sign.is_ascii_alphabetic() || matches!(sign, b'_' | b'-'))
 }
 
-/// A node may store a client's text in lower case.
+/// Hashes a text in lower case, since a node may store a client's text that way.
 fn hash_without_case(text: &str) -> u64 {
     let lower: smallvec::SmallVec<u8, 32> = text.bytes().map(|letter| letter.to_ascii_lowercase()).collect();
     hash(&lower)

@@ -26,7 +26,7 @@ pub(crate) type ReadParameter = for<'m> fn(parameters::Parameter<'_, 'm>, Input<
 
 #[derive(Debug)]
 pub(crate) struct Handler {
-    /// The type of its requests, with the prefixes of parts.
+    /// The `type` of the handler's requests, including the prefixes of the parts that contain the handler.
     pub(crate) kind: String,
     pub(crate) words: Words,
     pub(super) message: ClientMessage,
@@ -40,7 +40,7 @@ pub(crate) struct Parameter {
     pub(crate) name: Name,
     pub(crate) shape: Shape,
     pub(crate) presence: Presence,
-    /// Whether the test lists its values.
+    /// Whether the test lists the values for this parameter.
     pub(super) is_given: bool,
 }
 
@@ -54,7 +54,8 @@ impl Handler {
         handler
     }
 
-    /// A value at which the type panics is not refused: the run is to show that panic.
+    /// Returns the error with which a parameter's type refuses a value, if it does. A panic of the type is not a refusal, since
+    /// the run should show that panic.
     pub(crate) fn refusal(&self, parameter: &Parameter, value: &Value) -> Option<Refusal> {
         panics::catch(|| self.decode(parameter.index, value)).ok()?.err()
     }

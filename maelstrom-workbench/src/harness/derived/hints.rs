@@ -16,10 +16,10 @@ use crate::Value;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Hints {
-    /// By `field` or `handler.field`. No list is empty.
+    /// The values that the test lists, by `field` or `handler.field`. No list is empty.
     pub(crate) values: BTreeMap<String, Vec<Value>>,
     pub(crate) skipped: BTreeSet<String>,
-    /// Each with the name of its handler or field.
+    /// The allowances that the test has given, each with the name of its handler or field.
     pub(crate) allowed: BTreeSet<(Allowance, String)>,
 }
 
@@ -33,7 +33,7 @@ pub(crate) enum Allowance {
 }
 
 impl Allowance {
-    /// Returns its method of `Simulation`.
+    /// Returns the name of the `Simulation` method that gives this allowance.
     pub(crate) fn method(self) -> &'static str {
         match self {
             Self::Untested => "allow_untested",
@@ -148,7 +148,7 @@ impl<'h> HintsInUse<'h> {
     }
 }
 
-/// A handler goes by the type of its message, and by the name of its method.
+/// Returns the two names by which a hint can refer to a handler: the type of its message, and the name of its method.
 fn names_of(message: &ClientMessage) -> [String; 2] {
     [kind_of(message), format!("{}{}", message.prefix, message.handled.method)]
 }

@@ -20,7 +20,8 @@ use super::{
 };
 use crate::Value;
 
-/// A recursive type has no end, so it is examined to the first of these depths at which it has few enough positions.
+/// The depth limits for shape inference, in the order in which they are tried. A recursive type has no end, so it is examined to
+/// the first depth at which it has few enough positions.
 const DEPTHS: [usize; 6] = [9, 7, 5, 4, 3, 2];
 const MAX_POSITIONS: usize = 1_000;
 /// The number of fields or elements that are looked for in a type that does not tell.
@@ -224,7 +225,8 @@ impl Inference<'_> {
     }
 }
 
-/// Whether the rest of a struct may depend on its last field so far. Each variant has those fields, with one value for the last.
+/// Whether the last field so far may be the tag of an enum, so that the rest of the struct depends on it. Each of the `variants`
+/// has the fields so far, with one value for the last.
 fn is_tag(variants: &[Vec<Field>], declared: Option<Names>, read: Reader<'_>) -> bool {
     let Some(first) = variants.first() else { return false };
 

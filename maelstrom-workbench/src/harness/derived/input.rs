@@ -22,7 +22,7 @@ use crate::Value;
 
 pub(super) type Names = &'static [&'static str];
 
-/// JSON, and what else it takes to learn a type's shape.
+/// The input from which a type is deserialized: JSON, or a special input that reveals the type's shape.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Input<'v> {
     Value(&'v Value),

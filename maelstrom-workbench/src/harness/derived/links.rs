@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// No field of a request has such a name.
+/// The JSON field that holds the number of a call. No field of a real request has such a name.
 const NUMBER: &str = "@call";
 
 /// The replies of a run that links can name.
@@ -26,7 +26,7 @@ pub(crate) struct Replies {
     /// The number of each worker's current call.
     open: BTreeMap<usize, i64>,
     by_call: BTreeMap<i64, Value>,
-    /// For each path that links have taken into a reply, whether any reply has had a place for it.
+    /// For each path that links have followed into a reply, whether any reply has had the structure that the path assumes.
     fitting_paths: RefCell<BTreeMap<String, bool>>,
 }
 
@@ -120,7 +120,7 @@ impl Replies {
         replace_texts(value, &|text| self.target(text));
     }
 
-    /// Returns the value of a text that is a link, or is escaped.
+    /// Resolves a text that is a link or is escaped, and returns the value that it stands for. Returns `None` for a plain text.
     pub(crate) fn target(&self, text: &str) -> Option<Value> {
         if text.starts_with("@@") {
             return Some(text[1..].into());
@@ -139,13 +139,14 @@ impl Replies {
     }
 }
 
-/// Returns a plain value as a numbered call has it.
+/// Escapes the strings in a value that begin with `@`, so that a numbered call does not treat them as links.
 pub(crate) fn escaped(mut value: Value) -> Value {
     replace_texts(&mut value, &|text| text.starts_with('@').then(|| format!("@{text}").into()));
     value
 }
 
-/// Replaces each link by what follows from its text, the number of its call, and its path.
+/// Replaces each link in a value by the result of `replacement`, which gets the link's text, the number of its call, and its
+/// path.
 pub(crate) fn replace_links(value: &mut Value, replacement: &dyn Fn(&str, u64, &str) -> Value) {
     replace_texts(value, &|text| {
         Some(replacement(text, Link::read(text)?.call.try_into().ok()?, path_of(text)))

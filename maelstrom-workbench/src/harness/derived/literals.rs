@@ -13,7 +13,7 @@ use std::{
 use super::tokens::{Token, tokens};
 
 const MAX_TEXT_BYTES: usize = 64;
-/// The load draws smaller numbers anyway.
+/// The smallest number that is collected from the source. The load draws smaller numbers anyway.
 const MIN_NUMBER: u64 = 6;
 
 #[derive(Debug, Default, PartialEq)]
@@ -48,7 +48,8 @@ impl Literals {
     }
 }
 
-/// Cargo runs a test in its package, and `file!()` begins at the workspace.
+/// Finds a source file below the current folder or one of its ancestors. Cargo runs a test in its package's folder, but the paths
+/// of `file!()` are relative to the workspace.
 fn locate(file: &str) -> Option<PathBuf> {
     env::current_dir().ok()?.ancestors().map(|folder| folder.join(file)).find(|path| path.is_file())
 }
@@ -125,7 +126,8 @@ fn through_group<'t, 's>(tokens: &'t [Token<'s>], open: char, close: char) -> &'
     end.map_or(tokens, |end| &tokens[..=end])
 }
 
-/// Sentences are the texts of errors.
+/// Whether a string literal is plausible as an argument: short, with at most one space, and without placeholders or escapes.
+/// Whole sentences are usually error messages.
 fn may_be_argument(text: &str) -> bool {
     (1..=MAX_TEXT_BYTES).contains(&text.len())
         && !text.contains(['{', '\\', '\n'])

@@ -21,12 +21,13 @@ pub(crate) struct Known {
     /// For a value that is called `id` or has no name, the words of its handler and of the fields around it.
     pub(crate) owner: Words,
     pub(crate) value: Value,
-    /// The link to its reply, if the node has made it.
+    /// The link to the reply that contained the value, if the node has generated it.
     pub(crate) link: Option<Rc<str>>,
 }
 
 impl Known {
-    /// Whether a field may mean it, as `order` may mean the `id` of `create_order`, or `attempt` the `attempts` of a job.
+    /// Whether this value's name matches a field, as the `id` of `create_order` matches `order`, or the `attempts` of a job match
+    /// `attempt`.
     pub(crate) fn suits(&self, field: Words) -> bool {
         suits(self.name, self.owner, field)
     }
@@ -57,7 +58,7 @@ pub(super) struct EarlierCall {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Memory {
     pub(super) calls: Vec<EarlierCall>,
-    /// The number of calls so far. It varies what is kept, without a draw from the seed.
+    /// The number of calls so far. It is used to vary which calls and values are kept, without consuming random numbers.
     count: usize,
 }
 

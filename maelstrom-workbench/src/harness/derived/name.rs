@@ -12,7 +12,7 @@ const OF_TIMESTAMPS: [&str; 8] = ["at", "unix", "deadline", "until", "due", "tim
 pub(crate) struct Name {
     pub(crate) text: &'static str,
     pub(crate) words: Words,
-    /// The format that it suggests for a text.
+    /// The text format that the name suggests.
     pub(super) format: Option<Format>,
     pub(super) is_in_milliseconds: bool,
     pub(super) is_timestamp: bool,

@@ -21,13 +21,13 @@ use crate::{
     },
 };
 
-/// The order of the runs makes no difference.
+/// The accumulated outcomes of the runs of a derived test. The order in which runs are added makes no difference.
 #[derive(Debug, Default)]
 pub(crate) struct Outcomes {
     pub(super) runs: u64,
-    /// By the type of the request.
+    /// The outcomes of the calls, by the type of the request.
     pub(super) calls: BTreeMap<String, Calls>,
-    /// Each with the lowest seed that shows it, and its text there.
+    /// The facts that engines have reported about each handler, each with the lowest seed that shows it and its text in that run.
     pub(super) facts: BTreeMap<(String, Fact), (u64, String)>,
     pub(super) has_changed_fields: bool,
     pub(super) coverage: HandlerCoverage,
@@ -42,7 +42,7 @@ pub(crate) struct Outcomes {
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     pub(super) successes: Successes,
-    /// By the error without its numbers. They are counted only until the first success.
+    /// The errors, by their text without numbers. They are counted only until the first success.
     pub(super) errors: BTreeMap<String, Occurrences>,
 }
 
@@ -87,7 +87,7 @@ impl Outcomes {
         self.timers.add(timers);
     }
 
-    /// Returns whether the reply says no.
+    /// Records a successful reply. Returns whether the reply is negative, such as `false` or `None`.
     pub(crate) fn add_success(&mut self, kind: &str, reply: &Value, load: &DerivedLoad) -> bool {
         let returns_value = load.handlers().any(|it| it.kind == kind && it.returns_value());
         self.calls.entry(kind.to_owned()).or_default().successes.add(reply, returns_value)
@@ -97,12 +97,13 @@ impl Outcomes {
         self.facts.contains_key(&(handler.to_owned(), fact))
     }
 
-    /// A long poll may succeed only after its client has given up.
+    /// Whether a handler has ever succeeded, according to a client or an engine. A long poll may succeed only after its client
+    /// has given up.
     pub(super) fn has_succeeded(&self, kind: &str) -> bool {
         self.has(kind, Fact::Succeeded) || self.calls.get(kind).is_some_and(|calls| calls.successes.count > 0)
     }
 
-    /// Whether a successful write has had a value that this field may mean.
+    /// Whether a successful write has had a value whose name matches this field.
     pub(super) fn has_values_for(&self, field: Words) -> bool {
         self.names_of_writes.iter().any(|(name, owner)| suits(*name, *owner, field))
     }
@@ -142,7 +143,7 @@ impl Outcomes {
 }
 
 impl Calls {
-    /// The errors that faults cause say nothing about the arguments, so they come last.
+    /// Returns the most frequent error. Errors that faults cause say nothing about the arguments, so they rank last.
     pub(super) fn commonest_error(&self) -> Option<&Occurrences> {
         self.errors.values().max_by_key(|it| (!is_transient(&it.least.name), it.count))
     }

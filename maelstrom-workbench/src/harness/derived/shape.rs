@@ -8,7 +8,7 @@ use crate::Value;
 /// A set of JSON values. A type may still refuse some of them, as a range does whose end is before its start.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Shape {
-    /// The type has read none of the samples. Only a reply can tell a value.
+    /// The type has accepted none of the sample values. A valid value can only be learnt from a reply.
     Unknown,
     Exactly(Value),
     /// The values that the test lists. Other fields may use them again.
@@ -16,7 +16,7 @@ pub(crate) enum Shape {
     Integer(Integers),
     /// A string in one of these formats. The list is not empty.
     Text(Vec<Format>),
-    /// Some texts of a type that reads no common format. Replies may tell others.
+    /// Some texts that a type accepts although it reads no common format. Replies may reveal others.
     RareText(Vec<String>),
     List(Box<Shape>),
     Tuple(Vec<Shape>),
@@ -66,7 +66,8 @@ impl Shape {
         self.example_near(1)
     }
 
-    /// The numbers in a struct rise, since its type may want a start before an end.
+    /// Returns an example value whose integer is near `number`. The numbers of a struct's fields increase, since its type may
+    /// require a start before an end.
     fn example_near(&self, number: i128) -> Option<Value> {
         Some(match self {
             Self::Unknown => return None,

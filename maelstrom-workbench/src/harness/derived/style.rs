@@ -36,7 +36,7 @@ pub(super) struct Style {
 }
 
 impl Style {
-    /// `suggested` has the formats that the names of the node's parameters suggest.
+    /// Draws a style for a run. `suggested` has the formats that the names of the node's parameters suggest.
     pub(super) fn draw(random: &mut Stream, suggested: &[Format]) -> Self {
         Self {
             salt: random.below(u64::MAX),
@@ -73,7 +73,7 @@ impl Style {
         }
     }
 
-    /// `is_refused` says that the usual values have failed, so that others are worth a try.
+    /// Draws an integer. `is_refused` says that the usual values have failed, so that others are worth a try.
     pub(super) fn integer(
         &self,
         name: Name,
@@ -137,14 +137,15 @@ impl Style {
         self.choice("long lists", 5) == 0
     }
 
-    /// Whether handlers that accept the usual values get literals too. One of them may lead into a branch of its own.
+    /// Whether this run also passes source literals to handlers that accept the usual values. A literal may reach a branch that
+    /// no other value does.
     pub(super) fn has_literals(&self) -> bool {
         self.choice("literals", 5) == 0
     }
 
     /// Returns a day near the present, near the end of a month, or within the next year.
     fn date(&self, unix_time: Duration, random: &mut Stream) -> String {
-        /// Later years have five digits.
+        /// The last day that is drawn, counted from 1970. Much later years have five digits.
         const LAST_DAY: u64 = 2_900_000;
 
         let text = |day: u64| {

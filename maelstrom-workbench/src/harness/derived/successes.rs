@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::{forms::Vocabulary, handler::Handler, name::Words, shape::Shape};
 use crate::Value;
 
-/// Each sample is copied for good when its type reads it.
+/// The maximum number of sample replies that are kept. Each sample is copied, and never freed, when its type reads it.
 const MAX_SAMPLES: usize = 64;
 
 const OF_REFUSALS: &str = "not no none err error fail failed failure refused denied rejected declined invalid wrong bad \
@@ -20,29 +20,30 @@ const OF_SUCCESSES: &str = "ok yes success successful succeeded accepted allowed
                             removed deleted cancelled swapped acquired released renewed reserved booked matched queued \
                             scheduled started pending open new";
 
-/// The order of the replies makes no difference.
+/// A summary of the successful replies of one handler. The order in which replies are added makes no difference.
 #[derive(Debug, Default)]
 pub(super) struct Successes {
     pub(super) count: usize,
-    /// The replies that [say no](is_negative).
+    /// The number of [negative](is_negative) replies.
     negative: usize,
-    /// The replies that [have found nothing](is_empty).
+    /// The number of replies that [have found nothing](is_empty).
     empty: usize,
     /// What all replies have in common, with `null` where they differ.
     common: Option<Value>,
-    /// The least reply of each form.
+    /// One sample reply for each form: the least in the order of values.
     samples: BTreeMap<u64, Value>,
 }
 
 /// A variant of an enum in a reply.
 struct Variant<'s> {
     name: &'s str,
-    /// Whether each reply has had it.
+    /// Whether every reply has had this variant.
     is_constant: bool,
 }
 
 impl Successes {
-    /// Returns whether the reply says no. `returns_value` tells a `None` without `reply(…)`, which has no fields, from `()`.
+    /// Adds a reply, and returns whether it is negative. `returns_value` distinguishes a `None` without `reply(…)`, which has no
+    /// fields, from `()`.
     pub(super) fn add(&mut self, reply: &Value, returns_value: bool) -> bool {
         let is_none = reply.is_null() && returns_value;
         let says_no = is_none || is_negative(reply);
@@ -74,7 +75,7 @@ impl Successes {
         self.count > 0 && self.empty == self.count
     }
 
-    /// Whether each field has always been `false`, and has a name such as `truncated`, by which that is no refusal.
+    /// Whether each field has always been `false`, but has a name such as `truncated`, for which `false` does not mean a refusal.
     pub(super) fn are_only_remarks(&self) -> bool {
         let Some(Value::Object(fields)) = &self.common else { return false };
 
@@ -136,7 +137,8 @@ fn is_empty(value: &Value) -> bool {
     }
 }
 
-/// Whether an empty value has a place for something that was found. A count or a flag may well stay as it is.
+/// Whether an empty value contains a `None` or a collection, which could have held a result. A count or a flag may well stay as
+/// it is.
 fn has_room(value: &Value) -> bool {
     match value {
         Value::Null | Value::List(_) => true,

@@ -9,7 +9,7 @@ pub(super) enum Token<'s> {
     Sign(char),
 }
 
-/// Leaves out comments and character literals.
+/// Splits Rust source into tokens, leaving out comments and character literals.
 pub(super) fn tokens(mut rest: &str) -> Vec<Token<'_>> {
     let mut tokens = Vec::new();
 

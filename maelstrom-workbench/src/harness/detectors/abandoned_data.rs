@@ -13,7 +13,7 @@ use maelstrom::{
 /// What the versions of one role have said about their data.
 #[derive(Default)]
 pub(crate) struct DataOwners {
-    /// The first version that declares each.
+    /// For each name of stored data, the first version that declares it.
     declared: BTreeMap<DataName, usize>,
     /// The data that has been claimed. A migration reads the data only once, so its claim is kept.
     claimed: BTreeSet<DataName>,

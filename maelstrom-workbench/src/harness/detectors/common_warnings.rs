@@ -2,10 +2,11 @@
 
 use crate::harness::record::{Diagnostic, DiagnosticKind, Run};
 
-/// The warnings about unused faults and hollow properties that all runs so far have. That a fault misses in some runs is only bad luck.
+/// The warnings about unused faults and about properties with nothing to check that all runs so far have in common. If a fault
+/// has no effect in only some runs, that is just bad luck.
 #[derive(Debug, Default)]
 pub(crate) struct UnusedFaults {
-    /// `None` before the first run.
+    /// The warnings that all runs have had, or `None` before the first run.
     common: Option<Vec<Diagnostic>>,
 }
 

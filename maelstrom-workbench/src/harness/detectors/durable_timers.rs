@@ -11,8 +11,9 @@ use maelstrom_check::__private::shortened_with_size;
 use crate::harness::record::{Diagnostic, DiagnosticKind, Run, TimerState};
 
 const MAX_KEY_CHARS: usize = 100;
-/// A correct event may fail until another timer has fired. So only a timer that fails through this much of the final jumps, which is three
-/// of the eight, makes a run invalid. No client or fault can be the cause by then.
+/// The number of days of the final time jumps (three of the eight jumps) through which a timer has to keep failing to make a run
+/// invalid. No client or fault can be the cause by then. A shorter failure is tolerated, since a correct event may fail until
+/// another timer has fired.
 const MAX_FAILING_DAYS: u64 = 100;
 const SECONDS_PER_DAY: u64 = 86_400;
 
@@ -40,7 +41,7 @@ pub(crate) struct TimerWatch {
 /// The failures in a row of one timer.
 struct Failures {
     last_error: String,
-    /// The sum of the final jumps before the first, and before the last.
+    /// The total length of the final jumps before the first failure, and before the last.
     first: Duration,
     last: Duration,
 }
@@ -72,7 +73,7 @@ impl TimerFindings {
         }));
     }
 
-    /// Notes a change in any step of the model checker, whose table of steps does not know where a trace ends.
+    /// Records a change of a timer in any step of the model checker, whose table of steps does not know where a trace ends.
     pub(crate) fn note_step(&mut self, event: &str, change: &TimerChange) {
         match change {
             TimerChange::Succeeded => _ = self.succeeded.insert(event.to_owned()),
@@ -106,7 +107,7 @@ impl TimerFindings {
         self.standing().any(|(event, _)| event.split_once("::").is_some_and(|(_, name)| name == method))
     }
 
-    /// Returns the findings that no success has refuted.
+    /// Returns the findings that still apply: those of failing timers, and those of events that have never succeeded.
     fn standing(&self) -> impl Iterator<Item = (&String, &(TimerState, u64, String))> {
         let findings = self.by_event.iter();
         findings
@@ -170,7 +171,8 @@ impl TimerWatch {
         })
     }
 
-    /// Whether a timer is left for which a failing one may wait. A chain of timers makes only one step in each jump.
+    /// Whether a node has a pending timer of an event that is not failing. A failing timer may be waiting for it, since a chain
+    /// of timers advances only one step in each jump.
     fn has_sound_timer(&self, node: usize) -> bool {
         let fails =
             |event: &String| self.failing.keys().any(|(owner, other, _)| *owner == node && other == event);

@@ -20,7 +20,7 @@ pub(crate) struct FaultEffects {
     hit: BTreeSet<(FaultKind, usize)>,
     /// The kinds of the steps that have hit no node, each with the nodes that it named.
     missed: BTreeSet<(FaultKind, Vec<usize>)>,
-    /// The kinds that have come when there was something to lose.
+    /// The kinds of faults that have occurred while the nodes may have had state to lose.
     met_state: BTreeSet<FaultKind>,
 }
 
@@ -121,7 +121,8 @@ impl FaultEffects {
     }
 }
 
-/// Whether an operation has succeeded or nodes have talked. Without a load, their timers may be all that is tested.
+/// Whether the nodes may have state that a fault could destroy: an operation has succeeded, nodes have exchanged messages, or the
+/// run `has_idled`. Without a load, their timers may be all that is tested.
 fn may_have_state(run: &Run, has_idled: bool) -> bool {
     run.servers.received > 0
         || has_idled
@@ -148,7 +149,7 @@ fn describe_step(kind: FaultKind, nodes: &[usize], names: &[String]) -> String {
     }
 }
 
-/// Says what a fault has missed that has hit nothing.
+/// Returns the text that explains why a fault of this kind had no effect, if it hit nothing.
 fn miss(kind: FaultKind) -> &'static str {
     match kind {
         FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => "it hit no link between two nodes",

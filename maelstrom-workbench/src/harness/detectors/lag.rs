@@ -8,11 +8,11 @@ use crate::harness::{
     recovery::RECOVERY_TIME,
 };
 
-/// A shorter delay is usual on any machine.
+/// The shortest delay that counts as lag. A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
-/// One delay of this length distorts a run.
+/// The length from which a single delay distorts a run.
 const MAX_DELAY: Duration = Duration::from_millis(500);
-/// So do shorter ones, if they add up to this time and to a fifth of the run.
+/// The total from which shorter delays distort a run, provided that they also add up to a fifth of the run.
 const MAX_TOTAL: Duration = Duration::from_secs(2);
 
 /// How long each thread was ready, but did not run, by its folder in `/proc`.

@@ -15,10 +15,11 @@ use crate::{
     },
 };
 
-/// The number of replies that the messages have to change in the model. Fewer may all be explained by another order of operations.
+/// The number of the model's replies that one-way messages have to change before nodes are suspected of ignoring them. Fewer
+/// changes may all be explained by another order of operations.
 const MIN_CHANGED_REPLIES: usize = 10;
 
-/// By type of message. All runs of one test share it.
+/// The observed effects of one-way messages, by type of message. All runs of one test share this.
 #[derive(Debug, Default)]
 pub(crate) struct OneWayEffects(Mutex<BTreeMap<String, Effect>>);
 

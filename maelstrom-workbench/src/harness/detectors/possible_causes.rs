@@ -25,10 +25,10 @@ const MAX_TYPES: usize = 100;
 pub(crate) struct Observations {
     /// The time at which each node was last restarted.
     restarted: BTreeMap<usize, u64>,
-    /// The messages between nodes by kind.
+    /// The node and the time span of each operation.
     sent: BTreeMap<String, Sent>,
     stale: Vec<Stale>,
-    /// The index in `stale` of the last answer to each service, node and key, if it was stale.
+    /// The time span in which something can have caused the wrong result.
     unrefreshed: BTreeMap<(&'static str, String, String), usize>,
 }
 
@@ -65,9 +65,9 @@ impl<'n> FailingOperations<'n> {
 
 #[derive(Debug, Default)]
 struct Sent {
-    /// The time at which each node last sent one, or 0.
+    /// The time at which each node last sent a message of this kind, or 0.
     last: Vec<u64>,
-    /// The first two, which tell whether a node is the only one.
+    /// The first two distinct receivers, which are enough to show whether some node is the only receiver.
     receivers: BTreeSet<String>,
 }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use crate::Value;
 
-/// Fewer requests may all come before a key is first written.
+/// The number of requests that a service needs before its errors get a warning. Fewer requests may all come before a key is first
+/// written.
 const MIN_REQUESTS: u64 = 20;
 
 /// The requests and the errors of each service.

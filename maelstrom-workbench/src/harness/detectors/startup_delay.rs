@@ -7,9 +7,9 @@ use crate::harness::record::{Diagnostic, Run};
 
 #[derive(Default)]
 pub(crate) struct StartupHolds {
-    /// The nodes whose messages wait, with the time of the first.
+    /// The starting nodes whose outgoing messages are being held back, each with the time of its first such message.
     since: BTreeMap<usize, Duration>,
-    /// The nodes whose messages have waited, with the start and the end of each wait.
+    /// The nodes whose messages were held back earlier, with the start and the end of each delay.
     ended: Vec<(usize, Duration, Duration)>,
 }
 
@@ -25,7 +25,8 @@ impl StartupHolds {
         }
     }
 
-    /// Names the longest hold before the first problem of a run. Those that the first requests end at once do not count.
+    /// Reports the longest time for which a starting node's messages were held back, if the run has a problem. Ignores delays
+    /// that began after the first problem, and those that ended as soon as the first requests came.
     pub(crate) fn warning(&self, run: &Run) -> Option<Diagnostic> {
         const AT_ONCE: Duration = Duration::from_millis(10);
 

@@ -30,23 +30,23 @@ const BEGINNINGS: [&str; 8] = [
 ];
 /// The number of different errors that are named. Their texts can contain data, so there may be any number.
 const MAX_KINDS: usize = 10;
-/// The length of a text, in characters.
+/// The maximum length of an error's text, in characters.
 const MAX_CHARS: usize = 400;
 
-/// The errors of a run.
+/// The errors within the nodes of a run that no client has seen.
 #[derive(Debug, Default)]
 pub(crate) struct UnseenErrors {
-    /// By their texts without numbers, which are the same at all nodes.
+    /// The errors, grouped by their texts without numbers, which are the same at all nodes.
     kinds: BTreeMap<String, Occurrences>,
-    /// The number of those of further kinds.
+    /// The number of errors that did not fit into `kinds`.
     others: usize,
-    /// The texts of the errors that no correct node has.
+    /// The texts of the errors about lost acknowledgements, which no correct node has.
     lost_acknowledgements: BTreeSet<String>,
 }
 
 #[derive(Debug)]
 struct Occurrences {
-    /// The node and the text of the first.
+    /// The node and the text of the first occurrence.
     node: String,
     text: String,
     count: usize,

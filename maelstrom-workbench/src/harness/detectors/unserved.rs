@@ -197,7 +197,8 @@ impl<'w> Unserved<'w> {
         });
     }
 
-    /// Takes any other message from a node to a client. That node is still working off a backlog, behind which the probes wait.
+    /// Handles a message from a node to a client that is not the reply to a probe, and drops the owed requests that it accounts
+    /// for. The node is still working off a backlog, behind which the probes wait.
     pub(crate) fn late_reply(&mut self, node: usize, body: &Value) {
         let is_served = body.get("in_reply_to").is_some() && counts_as_served(ErrorReply::of(body), false);
 

@@ -18,7 +18,8 @@ pub(crate) struct FaultGenerator {
     nemesis: Nemesis,
     times: Stream,
     kinds: Stream,
-    /// Draws again where `kinds` has drawn no link, so that its later draws stay the same. Maelstrom does not draw again.
+    /// A separate random stream for drawing again when `kinds` has drawn a fault that blocks no link, so that the later draws of
+    /// `kinds` stay the same. Maelstrom does not draw again.
     second_draws: Option<Stream>,
     next: Duration,
     /// The times that could have been drawn for the next step.
@@ -26,7 +27,7 @@ pub(crate) struct FaultGenerator {
     /// The periods of its opening that are still to come.
     opening: Opening,
     is_active: bool,
-    /// Only for jumps of time.
+    /// The state for drawing jumps of time. `None` for other kinds of faults.
     jumps: Option<DrawnJumps>,
 }
 
@@ -70,7 +71,7 @@ impl FaultGenerator {
         self
     }
 
-    /// Lets it begin at this time, and not with the main phase.
+    /// Makes the generator begin at this time, rather than at the start of the main phase.
     pub(crate) fn beginning_at(mut self, start: Duration) -> Self {
         self.next += start;
         self.possible = self.possible.start + start..self.possible.end + start;
@@ -141,7 +142,7 @@ impl FaultGenerator {
         self.next = earliest + self.times.uniform(self.possible.end.saturating_sub(earliest));
     }
 
-    /// `jump` is how far clocks jump at least.
+    /// Draws the step that begins the next fault. `jump` is the least distance by which clocks jump.
     fn begin(&mut self, roster: &Roster, jump: Option<Duration>) -> Option<Fault> {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();

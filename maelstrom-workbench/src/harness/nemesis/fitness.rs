@@ -9,7 +9,7 @@ use crate::base::{
     layout::{Layout, Roster, role_of},
 };
 
-/// Why a test does not fit its cluster.
+/// Why the roles or faults of a test are impossible in its cluster.
 #[derive(Clone, Debug)]
 pub enum Unfit {
     /// The test names a role that no node has. The fields are that role, and the roles that the nodes do

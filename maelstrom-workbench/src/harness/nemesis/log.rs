@@ -56,7 +56,7 @@ impl FaultLog {
         faults
     }
 
-    /// Returns those of the run's `nodes` that were members at some time up to this one.
+    /// Returns those of the run's `nodes` that were members of the cluster at some time up to `until`.
     pub(crate) fn ever_members<'n>(&self, nodes: &'n [String], until: u64) -> Vec<&'n String> {
         let is_founder =
             |node| !self.spares.contains(node) && !self.has_changed(node, NodeChange::Join, u64::MAX);
@@ -66,7 +66,7 @@ impl FaultLog {
             .collect()
     }
 
-    /// Returns those that were members at a time.
+    /// Returns those of the run's `nodes` that were members of the cluster at `time`.
     pub(crate) fn members<'n>(&self, nodes: &'n [String], time: u64) -> Vec<&'n String> {
         let mut members = self.ever_members(nodes, time);
         members.retain(|node| !self.has_changed(node, NodeChange::Leave, time));

@@ -27,7 +27,7 @@ pub struct MessageFault {
     pub to: SmolStr,
     /// The message's [kind](crate::journal::message_kind).
     pub kind: SmolStr,
-    /// The number of such messages that are passed over. It tells apart those of the same time.
+    /// The number of matching messages that are skipped first. This distinguishes messages that are sent at the same time.
     pub skip: u32,
     /// What happens to it.
     pub fate: Fate,
@@ -43,7 +43,7 @@ pub enum Fate {
     Delay(Duration),
     /// The message that arrived about this long ago arrives again now, also through a partition.
     Copy(Duration),
-    /// The next such message has at least this latency, and keeps its place: the later messages of its link wait for it.
+    /// The next such message has at least this latency, and is not overtaken: the later messages of its link wait for it.
     #[non_exhaustive]
     Hold {
         /// The time from its sending to its arrival.

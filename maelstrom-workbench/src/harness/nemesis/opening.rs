@@ -7,14 +7,16 @@ use std::{collections::VecDeque, ops::Range, time::Duration};
 
 use super::{FaultKind, INTERVAL, Nemesis, NodeChange};
 
-/// A run of this many intervals, such as the default one, has enough faults wherever the first falls.
+/// The number of mean intervals from which a run is long, as the default run is. Such a run has enough faults wherever the first
+/// one falls.
 const INTERVALS_OF_A_LONG_RUN: u32 = 6;
 
 /// The ranges from which the times before a fault's first steps are drawn, each from the step before.
 pub(crate) type Opening = VecDeque<Range<Duration>>;
 
 impl Nemesis {
-    /// Returns its opening in a run of this length. Each period is one that its interval allows anyway.
+    /// Returns the ranges for the delays before the fault's first steps, so that a short run of this length meets the fault. Each
+    /// delay is one that the fault's interval allows anyway.
     pub(crate) fn opening(&self, length: Duration) -> Opening {
         // A longer interval than the default asks for a fault that is rare, or that outlasts the run.
         let interval = self.mean_interval();

@@ -78,7 +78,8 @@ fn links(n: usize, is_blocked: impl Fn(usize, usize) -> bool) -> BlockedLinks {
     (0..n).map(|to| (to, senders(to))).filter(|(_, senders)| !senders.is_empty()).collect()
 }
 
-/// Draws links in one direction: all from one node, all to one node, or a single one. That node `is_aimed_at`, if any is.
+/// Draws links in one direction: all from one node, all to one node, or a single link. That node is one for which `is_aimed_at`
+/// holds, if there is any.
 pub(super) fn one_way(n: usize, is_aimed_at: impl Fn(usize) -> bool, random: &mut Stream) -> BlockedLinks {
     let mut nodes: Vec<usize> = (0..n).collect();
     random.shuffle(&mut nodes);

@@ -14,7 +14,8 @@ const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
 const YEAR: u64 = 365 * DAY;
 
-/// Each run draws one of these, in seconds. Under jumps of years, no lease would be alive for the next call.
+/// The choices for the longest jump of a run, in seconds. Each run draws one, since under jumps of years no lease would be alive
+/// for the next call.
 const LONGEST_JUMPS: [u64; 4] = [100, 10_000, 1_000_000, 100_000_000];
 /// The longest jump of a run is halved up to this many times.
 const MAX_HALVINGS: u64 = 8;

@@ -30,7 +30,8 @@ pub(crate) enum FaultSubject<'l> {
 struct Positions<'h>(BTreeMap<(u64, &'h str), VecDeque<usize>>);
 
 impl FaultLog {
-    /// Returns all that has happened, in order. `history` and `nodes` are the run's, and `failed_at` is in ns by the history's clock.
+    /// Returns a description of each fault event, in order. `history` and `nodes` are the run's, and `failed_at` is in ns by the
+    /// history's clock.
     pub(crate) fn told(&self, history: &History, nodes: &[String], failed_at: u64) -> Vec<ToldFault<'_>> {
         let mut positions = Positions::of(history);
         let mut told = self.lasting_told(&mut positions, nodes);
@@ -55,7 +56,8 @@ impl FaultLog {
         told
     }
 
-    /// Jumps in a row are one step, unless the failure comes between them.
+    /// Returns the descriptions of the jumps of time. Consecutive jumps are merged into one, unless the failure comes between
+    /// them.
     fn jumps_told(&self, positions: &mut Positions<'_>, failed_at: u64) -> Vec<ToldFault<'_>> {
         let name = FaultKind::TimeJump.name();
         let jumps: Vec<_> = self.jumps.iter().map(|jump| (positions.take(jump.time, name), *jump)).collect();

@@ -79,7 +79,7 @@ impl FaultWindows {
         all
     }
 
-    /// Returns the windows that pass, if there are any.
+    /// Returns a copy with only the windows for which `is_kept` holds, or `None` if there are none.
     pub(crate) fn filter(&self, is_kept: impl Fn(u64, Option<u64>) -> bool) -> Option<Self> {
         let windows: Vec<_> =
             self.windows.iter().copied().filter(|(start, end)| is_kept(*start, *end)).collect();

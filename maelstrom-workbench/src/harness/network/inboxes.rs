@@ -15,7 +15,7 @@ pub(crate) struct Inboxes(Vec<Inbox>);
 
 #[derive(Debug, Default)]
 struct Inbox {
-    /// In the order of their arrival.
+    /// The messages, in the order of their arrival.
     messages: VecDeque<Received>,
     bytes: usize,
 }

@@ -15,18 +15,18 @@ use crate::{
     harness::checker::format::truncated,
 };
 
-/// A text of this length is shown whole.
+/// The maximum length of a text that is shown without abridgement.
 const MAX_WHOLE_CHARS: usize = 200;
-/// A longer text loses the fields that all nodes share.
+/// The length above which an abridged text also omits the fields that all nodes share.
 const MAX_CHARS: usize = 500;
-/// This bounds a text even if all of it differs.
+/// The maximum length of an abridged text, even if all of it differs between nodes.
 const MAX_DIFFERING_CHARS: usize = 2_000;
 /// The length of a value within a text that is shown whole.
 const MAX_VALUE_CHARS: usize = 60;
 /// The number of entries of a collection that conflict with another node's, and the number of its other entries.
 const MAX_CONFLICTS: usize = 6;
 const MAX_ENTRIES: usize = 3;
-/// The number of brackets that are opened. Each takes a pass over its text.
+/// The maximum depth of nested brackets that is parsed. Each level takes a pass over its text.
 const MAX_DEPTH: usize = 16;
 
 #[derive(Clone, Copy)]

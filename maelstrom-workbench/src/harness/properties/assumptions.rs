@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use super::PropertyViolation;
 use crate::harness::{checker::format, record::Run};
 
-/// Runs say too little unless at least one in this many has kept to the assumptions.
+/// At least one in this many runs has to satisfy the assumptions until its end, or the test proves too little.
 const RUNS_PER_WHOLE_RUN: usize = 10;
 
 /// The assumption that has ended a run.
@@ -21,7 +21,7 @@ pub(crate) struct Reach {
     /// The number of states that follow a step.
     pub(crate) later_states: usize,
     pub(crate) depth: usize,
-    /// Whether its traces have checks at their ends, to which none has got.
+    /// Whether the model check has checks for the ends of traces, but no trace has reached its end.
     pub(crate) lacks_judged_end: bool,
 }
 
@@ -36,12 +36,13 @@ impl BrokenAssumption {
         Some(Self { name, description: violation.to_string(), time })
     }
 
-    /// The step that has broken it is not judged, nor are the others of its moment.
+    /// Removes the failures of nodes from the moment at which the assumption broke. Neither the step that broke it nor the other
+    /// steps of that moment are judged.
     pub(crate) fn drop_unjudged_problems(&self, run: &mut Run) {
         run.problems.retain(|problem| problem.time < self.time || problem.failed_node.is_none());
     }
 
-    /// Gives a judged run its early end.
+    /// Marks a run that has been checked as ended early by this assumption.
     pub(crate) fn end(&self, run: &mut Run) {
         let explanation = format!("{}, so the run ended {}", self.description, run.clock().read(self.time));
         run.end_by_assumption(Arc::clone(&self.name), explanation);
@@ -57,13 +58,13 @@ impl EarlyEnds {
         self.0.values().sum()
     }
 
-    /// Describes them if too few of this many runs are left to mean anything.
+    /// Describes the early ends if too few of the `runs` were completed to mean anything.
     pub(crate) fn doubt_about_runs(&self, runs: usize) -> Option<String> {
         let whole_runs = runs.saturating_sub(self.count());
         self.describe("run").filter(|_| whole_runs * RUNS_PER_WHOLE_RUN < runs)
     }
 
-    /// Describes them if they have left a model check nothing to judge.
+    /// Describes the early ends if they have left a model check nothing to judge.
     pub(crate) fn doubt_about_traces(&self, reach: &Reach) -> Option<String> {
         let has_only_initial_states = reach.later_states <= self.count() && reach.depth <= 1;
         self.describe("trace").filter(|_| has_only_initial_states || reach.lacks_judged_end)

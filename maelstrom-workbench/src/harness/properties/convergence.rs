@@ -26,9 +26,10 @@ struct Group {
 /// What the comparisons so far have shown.
 #[derive(Default)]
 pub(super) struct Convergence {
-    /// Nodes make their steps one at a time, so any change of a replica shows as a difference.
+    /// Whether the replicas have ever differed. Nodes make their steps one at a time, so any change of a replica shows as a
+    /// difference.
     pub(super) has_differed: bool,
-    /// The greatest number of replicas at an end, once there was an end.
+    /// The greatest number of replicas that were compared at the end of a run or trace. `None` before the first end.
     compared_at_end: Option<usize>,
 }
 
@@ -79,7 +80,7 @@ impl Convergence {
         replicas.difference()
     }
 
-    /// Returns why it shows nothing that the replicas were equal, if so.
+    /// Returns the reason why the equality of the replicas proves nothing, if there is one.
     pub(super) fn hollowness(&self) -> Option<&'static str> {
         if self.compared_at_end.is_some_and(|count| count < 2) {
             return Some("fewer than two nodes had a replica at the end");

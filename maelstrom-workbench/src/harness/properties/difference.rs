@@ -11,11 +11,11 @@ use crate::{
     harness::checker::format::truncated,
 };
 
-/// The number of sentences, of examples in one, and of characters in an example.
+/// The maximum numbers of sentences, of examples in a sentence, and of characters in an example.
 const MAX_SENTENCES: usize = 4;
 const MAX_EXAMPLES: usize = 5;
 const MAX_CHARS: usize = 60;
-/// The number of brackets that are opened. Each takes a pass over its text.
+/// The maximum depth of nested brackets that is parsed. Each level takes a pass over its text.
 const MAX_DEPTH: usize = 16;
 
 /// The comparison of what two nodes have.
@@ -46,7 +46,8 @@ pub(super) fn describe(nodes: [&str; 2], texts: [&str; 2]) -> Vec<String> {
 }
 
 impl Comparison<'_> {
-    /// `path` has a key, a field or a position for each bracket around the texts. It is empty for that of a wrapper.
+    /// Compares two texts recursively, and adds sentences about their differences. `path` has a key, a field or a position for
+    /// each bracket around the texts. Its entry for the bracket of a wrapper is empty.
     fn compare(&mut self, path: &[&str], texts: [&str; 2]) {
         if texts[0] == texts[1] {
             return;

@@ -6,7 +6,8 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-/// The past of one property in one run. The model checker copies it where traces part, and compares it by its hash.
+/// The state that one property keeps between the snapshots of one run. The model checker copies it where traces diverge, and
+/// compares it by its hash.
 #[derive(Default)]
 pub(crate) struct Memory {
     value: RefCell<Option<Box<dyn Remembered>>>,

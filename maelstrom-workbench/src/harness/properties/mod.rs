@@ -101,9 +101,9 @@ struct Watched {
     holds: bool,
     /// Whether a reachability property has held, and was false when it was last evaluated.
     has_lapsed: bool,
-    /// What it [said](with_values) then.
+    /// The values that the property [reported](with_values) when it was last evaluated.
     values: Option<String>,
-    /// What it is if it does not hold again.
+    /// The violation to report if this liveness property, which has stopped holding, does not hold again.
     lapse: Option<PropertyViolation>,
     /// Whether it has asked for the time in a snapshot that has none.
     lacks_time: bool,

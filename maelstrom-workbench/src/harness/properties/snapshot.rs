@@ -8,9 +8,9 @@ use crate::harness::{node::SimulatedNode, record::Run};
 
 /// A cluster at one moment.
 pub(crate) struct ClusterSnapshot<'s> {
-    /// In the order of the test's names.
+    /// The members of the cluster, in the order of the test's node names.
     pub(crate) members: &'s [Member<'s>],
-    /// `None` if the nodes have no common clock.
+    /// The current time, or `None` if the nodes have no common clock.
     pub(crate) time: Option<Duration>,
     /// What clients have done: a timed run, a trace, or the one followed by the other.
     pub(crate) runs: &'s [&'s Run],
@@ -20,10 +20,10 @@ pub(crate) struct ClusterSnapshot<'s> {
 #[derive(Clone, Copy)]
 pub(crate) struct Member<'s> {
     pub(crate) name: &'s str,
-    /// From 0.
+    /// The version that the node runs, from 0.
     pub(crate) version: usize,
     pub(crate) condition: Condition<'s>,
-    /// What it would find after a kill.
+    /// The stored data that the node would find after a kill.
     pub(crate) storage: &'s Snapshot,
 }
 

@@ -48,9 +48,9 @@ pub(crate) struct TrafficWatch {
     kinds: BTreeMap<String, usize>,
     /// The messages from each sender to each receiver.
     links: BTreeMap<(String, String), usize>,
-    /// The time and the text of the first.
+    /// The time and the text of the first message.
     example: Option<(Duration, String)>,
-    /// The receiver of the first one that does not count.
+    /// The receiver of the first message that does not count, because that receiver has left or has not joined.
     outsider: Option<String>,
 }
 
@@ -81,7 +81,7 @@ impl TrafficWatch {
         }
     }
 
-    /// Lets the recovery begin anew at a time up to which a fault has an effect.
+    /// Restarts the recovery at `time`, up to which a fault has an effect, unless the recovery begins later anyway.
     pub(crate) fn disturb_until(&mut self, time: Duration) {
         if time > self.calm_since {
             *self = Self::new(self.quiet, time);

@@ -4,7 +4,7 @@ use maelstrom::driver_api::collect_values;
 
 use crate::harness::checker::format;
 
-/// The length of their text, in characters.
+/// The maximum length of the text of a property's values, in characters.
 const MAX_CHARS: usize = 1_000;
 
 /// Lets a property show values instead of the states of the nodes, in every `always…` and `eventually…` method and in every mode.

@@ -22,7 +22,7 @@ pub(crate) enum Moment<'m> {
     EndOfTrace,
     /// A timed run has ended.
     End,
-    /// With the names of all nodes.
+    /// A fault of a node, with the names of all nodes.
     Fault(&'m NodeFault, &'m [String]),
     /// Anything else, such as a sync of a disk. No node has another state.
     Other(&'m dyn Fn() -> String),
@@ -60,13 +60,13 @@ pub(super) enum ViolationKind {
     /// An assumption does not hold. That only ends the run, and is not a failure.
     Assumption,
     Invariant,
-    /// A trace has no time `since` which it does not hold.
+    /// A liveness property does not hold. `since` is when it stopped holding, which is unknown in a trace.
     Liveness {
         since: Option<Duration>,
     },
-    /// With how the replicas differ.
+    /// The replicas have not converged. The text says how they differ.
     Divergence(String),
-    /// With the messages that go on.
+    /// The traffic has not stopped. The text describes the messages that go on.
     Traffic(String),
     Panic {
         when: When,
@@ -122,7 +122,7 @@ impl PropertyViolation {
         Self { values: values.map(Into::into), ..self }
     }
 
-    /// Returns it with the description of a step in place of the last one of its trace.
+    /// Returns a copy whose cause is the described `step`, if its cause was the end of a trace.
     pub(crate) fn in_step(&self, step: String) -> Self {
         match self.after {
             Some(Cause::EndOfTrace) => Self { after: Some(Cause::Described(step)), ..self.clone() },

@@ -9,7 +9,8 @@ use std::{fmt, time::Duration};
 
 use super::{Diagnostic, Reason};
 
-/// The clock of a history. The default is that of one which begins with its run, or never.
+/// The clock of a history, which begins after the run's start-up. The default is for a history that begins with its run, or never
+/// begins.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct HistoryClock {
     pub(super) start: Duration,

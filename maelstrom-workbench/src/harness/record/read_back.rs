@@ -48,7 +48,8 @@ impl Run {
 }
 
 impl FaultLog {
-    /// Leaves out what it can't read, such as the faults of another tester.
+    /// Reconstructs the fault log from a history. Leaves out the entries that it can't read, such as the faults of another
+    /// tester.
     pub(crate) fn read_back(history: &History, nodes: &[String]) -> Self {
         let entries = history.outline().operations().iter().filter(|entry| entry.process == Process::Nemesis);
 
@@ -175,14 +176,15 @@ fn lasting_fault(asked: &Operation, done: &Operation, nodes: &[String]) -> Optio
     (step.is_beginning() || matches!(step, Fault::End(_))).then_some(step)
 }
 
-/// Only the second entry of a change that took effect names the node.
+/// Parses a history entry as a change of a node. Only the second of a change's two entries names the node, and only if the change
+/// took effect.
 fn change_of_node(entry: &Operation) -> Option<NodeEvent> {
     let change = *NodeChange::ALL.iter().find(|change| change.name() == entry.f)?;
 
     Some(NodeEvent { time: entry.time, node: entry.value.as_str()?.to_owned(), change })
 }
 
-/// Only the second entry has the length.
+/// Parses a history entry as a jump of time. Only the second of a jump's two entries has the length.
 fn jump_of_time(entry: &Operation) -> Option<TimeJump> {
     let length = TimeJump::length_from(&entry.value).filter(|_| entry.f == FaultKind::TimeJump.name())?;
     Some(TimeJump { time: entry.time, length })
@@ -193,7 +195,7 @@ fn spare_nodes(entry: &Operation) -> Option<Vec<String>> {
     Some(names.iter().filter_map(Value::as_str).map(str::to_owned).collect())
 }
 
-/// Only the second entry has a value.
+/// Parses a history entry as a fault of a single message. Only the second of the fault's two entries has a value.
 fn fault_of_message(entry: &Operation) -> Option<MessageEvent> {
     if !MessageFault::NAMES.contains(&&*entry.f) {
         return None;

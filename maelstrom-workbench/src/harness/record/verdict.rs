@@ -41,7 +41,8 @@ impl Run {
         self.broken_assumption.as_ref().filter(|_| self.verdict() != Verdict::Invalid)
     }
 
-    /// Notes that it has ended where an assumption did not hold. What its checkers miss, the rest of the run might have had.
+    /// Records that the run has ended because an assumption did not hold. Drops the checkers' complaints about missing evidence,
+    /// which the rest of the run might have supplied.
     pub(crate) fn end_by_assumption(&mut self, name: Arc<str>, explanation: String) {
         self.check_results.retain(|(name, result)| {
             result.verdict() == Verdict::Valid || name != "availability" && rule::has_witness(name, result)
@@ -66,8 +67,9 @@ impl Run {
         }
     }
 
-    /// Whether its history ends a search. Among thousands of runs of a correct node, some serve too little or are too hard to
-    /// check. Availability is required only under the faults that the test has given.
+    /// Whether the history has a failure that should end a search. Most unknown verdicts don't count: among thousands of runs of
+    /// a correct node, some serve too little or are too hard to check. Availability is required only under the faults that the
+    /// test has given.
     pub(crate) fn has_wrong_history(&self, is_as_given: bool) -> bool {
         self.check_results.iter().any(|(name, result)| match (name.as_str(), result.verdict()) {
             ("availability", _) if !is_as_given => false,
@@ -101,8 +103,8 @@ impl Run {
         self.check_results.iter().any(|(name, result)| shows_failure(name, result))
     }
 
-    /// A scenario decides which of its operations have to succeed. That must not hide that a model had nothing to check, or that
-    /// one type of a load never succeeded.
+    /// Adds a warning for each type of request that never succeeded, if it is from the load or the model had nothing to check. A
+    /// scenario decides which of its own operations have to succeed, but that must not hide these two cases.
     pub(crate) fn warn_of_unserved_operations(&mut self, has_model: bool) {
         let tally = self.tally();
         let is_model_idle = has_model && !tally.total().is_served();

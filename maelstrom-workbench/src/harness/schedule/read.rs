@@ -17,7 +17,7 @@ use crate::{
 
 /// The number of ignored fields that get a warning. They usually repeat in each step.
 const MAX_IGNORED: usize = 3;
-/// As for the options of a run.
+/// The latest time that a schedule may have: a week, as for the options of a run.
 const MAX_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// A schedule, with the places of its parts in the text.

@@ -24,9 +24,9 @@ use crate::{
 };
 
 const MAX_STEPS: usize = 1_000_000;
-/// A time for which hardly any client waits.
+/// A time that almost no operation exceeds, since hardly any client waits that long.
 const LONG_OPERATION: Duration = Duration::from_secs(60);
-/// Ten years.
+/// The maximum offset of a wall clock in a schedule: ten years.
 const MAX_CLOCK_OFFSET_MS: u64 = 10 * 365 * 24 * 60 * 60 * 1000;
 
 /// The options of a test that is to replay a schedule.
@@ -206,7 +206,7 @@ impl ScheduleReplay<'_> {
         }
     }
 
-    /// Messages of clients have no faults.
+    /// Checks that the sender and the receiver of a message fault are nodes or services. Messages of clients have no faults.
     fn check_link(&self, fault: &MessageFault) -> Result<(), String> {
         let services = service::all(false);
         let exists = |name: &&str| {
@@ -223,7 +223,8 @@ impl ScheduleReplay<'_> {
         }
     }
 
-    /// The end of a fault is for all nodes, so it must not name others than those that are affected.
+    /// Checks that a step that ends a kill or a pause names either no nodes or exactly the `affected` ones, since it applies to
+    /// all of them.
     fn check_end(&self, end: &Fault, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
         if !matches!(end.kind(), FaultKind::Kill | FaultKind::Pause) {
             return Ok(());

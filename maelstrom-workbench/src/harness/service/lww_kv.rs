@@ -110,7 +110,7 @@ impl Service for LwwKv {
         "lww-kv"
     }
 
-    /// Replicas are interchangeable. The one with the latest write comes last.
+    /// Sorts the replicas, which are interchangeable. The one with the latest write comes last.
     fn normalize(&mut self) {
         self.replicas.compact_sort();
     }

@@ -33,7 +33,7 @@ pub(crate) struct FaultIntensity {
     careless_changes: usize,
 }
 
-/// A share of nodes, as coarse as the promises of protocols are.
+/// The fraction of nodes that a fault hits, distinguished only as finely as the guarantees of protocols do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Share {
     Minority,

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use crate::harness::schedule::{Schedule, Step};
 
-/// The times of operations are random, so this many can coincide at any rate.
+/// The capacity of the token bucket, in operations. The times of operations are random, so this many can coincide at any rate.
 const BURST: f64 = 5.0;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadLimit {
-    /// In operations per second.
+    /// The rate, in operations per second.
     rate: f64,
     /// The number of operations in a run, on average.
     operations: f64,

@@ -19,10 +19,12 @@ use crate::{
 /// The least time between a calm recovery and the next kill, in which messages can be late.
 const LATE_PERIOD: Duration = Duration::from_secs(1);
 
-/// Shorter holds would begin and end more often than any option allows.
+/// The smallest `max_delay` at which holds are still injected. Shorter holds would begin and end more often than any option
+/// allows.
 const SHORTEST_HOLD: Duration = Duration::from_millis(2);
 
-/// No hold affects the messages of a node to itself, so designs rely on their being prompt. This is enough to change their order.
+/// The maximum extra delay of a node's message to itself. No hold affects such messages, so designs rely on their being prompt.
+/// This delay is enough to change their order.
 const MAX_LOCAL_LATENESS: Duration = Duration::from_millis(2);
 
 /// What a test allows.

@@ -7,7 +7,8 @@ use crate::harness::{
     network::{Distribution, Latency},
 };
 
-/// An exponential time has no maximum, so these many times its mean stand for one. The mean of a hop is tiny.
+/// The multiples of the mean that stand for the maximum of an exponentially distributed latency or hop, which has no real
+/// maximum. The mean of a hop is tiny.
 const MEANS_PER_LATENCY: u32 = 10;
 const MEANS_PER_HOP: u32 = 4;
 

@@ -9,17 +9,18 @@ use crate::Value;
 pub struct Domain {
     pub(crate) operations: Vec<Op>,
     pub(crate) is_whole: bool,
-    /// What a user might expect it to have, but it lacks.
+    /// Descriptions of what a user might expect the domain to cover, but it does not.
     pub(crate) gaps: Vec<String>,
 }
 
 impl Domain {
-    /// These are all operations that the workload's generator can return, so no scripts need to be sampled.
+    /// Creates a domain of all operations that the workload's generator can return, so that no scripts need to be sampled.
     pub fn whole(operations: impl IntoIterator<Item = Op>) -> Self {
         Self { is_whole: true, ..Self::part(operations) }
     }
 
-    /// The generator can also return other operations, so scripts are sampled from it as well.
+    /// Creates a domain of only some of the operations that the generator can return, so that scripts are sampled from the
+    /// generator as well.
     pub fn part(operations: impl IntoIterator<Item = Op>) -> Self {
         let mut distinct = Vec::new();
         for op in operations {

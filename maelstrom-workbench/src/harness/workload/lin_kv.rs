@@ -36,7 +36,7 @@ impl Workload for LinKv {
         Box::new(move |random: &mut Stream, context: &GeneratorContext| groups.next(random, context))
     }
 
-    /// One key and two values, which are interchangeable until one is used.
+    /// Returns operations on one key and two values. The values are interchangeable until one is used.
     fn domain(&self, earlier: &[Op]) -> Option<Domain> {
         let op = |f, value: Value| Op::new(f, vec![0.into(), value]);
         let mut operations =
@@ -105,7 +105,7 @@ impl Workload for LinKv {
         true
     }
 
-    /// Only whole groups.
+    /// Rounds the number of clients up to a whole number of groups.
     fn clients(&self, nodes: usize, requested: usize) -> usize {
         requested.next_multiple_of(group_size(nodes))
     }

@@ -41,7 +41,7 @@ macro_rules! workload {
     };
 }
 
-/// Some workloads need a feature.
+/// The number of workloads, which depends on the enabled features.
 const COUNT: usize = 6
     + cfg!(feature = "kafka") as usize
     + cfg!(feature = "lin-kv") as usize

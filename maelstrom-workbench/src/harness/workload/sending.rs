@@ -10,7 +10,7 @@ use maelstrom::driver_api::Patience;
 use super::Op;
 use crate::{Value, base::history::nanos::nanos};
 
-/// No field of a request has such a name.
+/// The JSON field of an operation that says how it is sent. No field of a real request has such a name.
 const FIELD: &str = "@sending";
 const ONE_WAY: &str = "one-way";
 
@@ -82,7 +82,8 @@ fn write_call_options(call_options: Patience) -> Value {
     ])
 }
 
-/// What a schedule that was edited lacks, or has out of range, is the default.
+/// Reads the options of a call from a schedule. An option that is missing or out of range, as after manual editing, gets its
+/// default.
 fn read_call_options(value: &Value) -> Patience {
     let integer = |name| value.get(name)?.as_integer()?.as_i128();
     let time = |name| Some(Duration::from_nanos(integer(name)?.try_into().ok()?));

@@ -10,7 +10,7 @@ use crate::{
     base::{envelope::parse_object, history::Kind, keyed::with_key},
 };
 
-/// Enough for most requests, which then take one allocation.
+/// The initial capacity of a body. It is enough for most requests, which then take one allocation.
 const TYPICAL_BODY_BYTES: usize = 64;
 
 /// The body of a request without its `msg_id`, which is added when it is sent.

@@ -21,12 +21,13 @@ const MAX_CYCLE: usize = 256;
 
 /// The number of hops from which on a chain is long.
 pub(super) const LONG_CHAIN: u32 = 100;
-/// A chain counts down if all its hops from this one do, until it is long. One hop may do so by chance.
+/// The depth from which the hops of a chain are checked for a countdown, such as a time to live. All hops from this depth until
+/// the chain is long have to count down, since a single hop may do so by chance.
 const COUNTDOWN_FROM: u32 = 90;
 
 #[derive(Default)]
 pub(super) struct Chains {
-    /// By the id, modulo the window.
+    /// The latest messages, indexed by their id modulo `WINDOW`.
     hops: Vec<Hop>,
     kinds: Vec<Box<str>>,
     /// The id and the line of the last message that a node got.
@@ -39,7 +40,7 @@ pub(super) struct Chains {
 #[derive(Clone, Copy)]
 pub(super) struct Hop {
     pub(super) id: u64,
-    /// The id of the message whose handler has sent it, or its own.
+    /// The id of the message whose handler has sent this one, or this message's own id if it begins a chain.
     parent: u64,
     pub(super) origin: Origin,
     /// The number of hops before it.

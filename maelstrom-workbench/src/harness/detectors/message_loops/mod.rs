@@ -36,7 +36,7 @@ use crate::{
     },
 };
 
-/// The messages in flight that a run can afford, as a part of its limit of messages: 400,000 by default.
+/// The run's message limit, divided by this, is the number of messages in flight that the run can afford: 400,000 by default.
 const MESSAGES_PER_IN_FLIGHT: u64 = 25;
 /// The run's message limit, divided by this, is the number of messages that it may send before its message
 /// rate is judged: a million by default.
@@ -46,7 +46,7 @@ const MESSAGES_PER_SAMPLED: u64 = 10;
 const MESSAGES_PER_SAMPLED_OF_TIMERS: u64 = 50;
 /// The number of messages between two counts of the chains.
 const COUNT_INTERVAL: u64 = 20_000;
-/// Tokens can explain this many chains, and two for each node.
+/// The number of endless chains that circulating tokens can explain. The limit is two for each node if that is more.
 const MAX_TOKENS: usize = 8;
 /// An exchange between two nodes can go on for as long as clients bring it work, with up to this many hops for each request.
 const HOPS_PER_REQUEST: u32 = 4;
@@ -75,7 +75,7 @@ pub(crate) struct LoopDetector {
 
 /// The looping chains that have a message in flight, oldest first. Chains with the same origin count as one.
 struct Survivors<'w> {
-    /// The deepest message of each, and its line.
+    /// The deepest message of each chain, with its line.
     heads: Vec<(&'w Hop, &'w str)>,
     network: &'w Network,
     chains: &'w Chains,
@@ -237,7 +237,7 @@ impl<'w> Survivors<'w> {
         Self { heads: heads.into_values().collect(), network, chains }
     }
 
-    /// Whether there are more than tokens explain, and new ones have kept coming.
+    /// Whether there are more looping chains than circulating tokens could explain, and new chains have kept starting.
     fn are_piling_up(&self, nodes: usize) -> bool {
         let Some(age) = self.age_if_lasting() else { return false };
         let young = self.heads.iter().filter(|(hop, _)| self.age(hop) * 4 < age * 3).count();
@@ -249,7 +249,7 @@ impl<'w> Survivors<'w> {
         self.heads.len() > MAX_TOKENS.max(2 * nodes)
     }
 
-    /// Whether operations begin them as a rule, and not only the first one at each node.
+    /// Whether client operations regularly start looping chains, rather than only the first operation at each node.
     fn follow_operations(&self, nodes: usize) -> bool {
         let count = self.heads.iter().filter(|(hop, _)| hop.origin.operation.is_some()).count();
         let is_usual = count > nodes || count * 20 >= self.chains.requests as usize;
@@ -257,7 +257,8 @@ impl<'w> Survivors<'w> {
         count >= 2 && is_usual && self.age_if_lasting().is_some()
     }
 
-    /// Returns the age of the oldest, if it has lasted for half of the run. Otherwise earlier chains may have ended, as these will.
+    /// Returns the age of the oldest chain, in messages, if it has lasted for half of the run. Otherwise earlier chains may have
+    /// ended, and the current ones may end too.
     fn age_if_lasting(&self) -> Option<u64> {
         let (oldest, _) = self.heads.first()?;
         Some(self.age(oldest)).filter(|age| age * 2 >= self.network.next_id)

@@ -21,7 +21,7 @@ pub(crate) struct Mistake {
     description: String,
     /// What to do instead. Of the mistakes with the same fix, the first is reported.
     fix: &'static str,
-    /// The beginning of a line that shows the mistake.
+    /// The function (`f`) of an operation that certainly got no reply because of this mistake.
     line: Option<String>,
     /// The function of an operation that certainly got no reply because of it.
     unanswered: Option<String>,

@@ -42,7 +42,7 @@ pub(crate) struct ClientState {
 #[derive(Default)]
 pub(crate) struct Replies {
     strays: Strays,
-    /// The first reply to a request that had its reply.
+    /// The first duplicate reply, that is, a reply to a request that had already been answered.
     second_reply: Option<Mistake>,
     /// The nodes that have sent an `init_ok`, each with its receiver.
     answered_inits: BTreeSet<(usize, Address)>,

@@ -118,7 +118,8 @@ impl Silence {
         self.silent(sent_by).into_iter().map(problem).collect()
     }
 
-    /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`.
+    /// Returns the nodes and request types that have never replied, each with its number of requests. One counts only if it has
+    /// enough requests, of which the first was sent by `sent_by`.
     fn silent(&self, sent_by: Duration) -> Vec<(Silent<'_>, usize)> {
         let mut times: BTreeMap<Silent<'_>, Vec<Duration>> = BTreeMap::new();
 

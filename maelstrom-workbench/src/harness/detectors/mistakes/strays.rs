@@ -14,7 +14,7 @@ use crate::{
     harness::{checker::format, network::Address},
 };
 
-/// The last stray of each node.
+/// The last stray message of each node: a message that looks like a reply, but completes no request.
 #[derive(Debug, Default)]
 pub(crate) struct Strays {
     /// The requests that clients no longer wait for, by client and `msg_id`. A reply to one of them is only late.

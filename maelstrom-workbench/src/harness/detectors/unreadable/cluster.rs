@@ -25,11 +25,11 @@ const MAX_CAUSES: usize = 10;
 /// The watches of a cluster's nodes, and what they have found.
 #[derive(Debug, Default)]
 pub(crate) struct Unreadable {
-    /// One for each node, or none if all nodes are alike.
+    /// The watch of each node. The list is empty if all nodes run the same version.
     nodes: Vec<WatchedNode>,
-    /// The gravest finding of each cause.
+    /// The most severe finding for each cause.
     findings: BTreeMap<String, Finding>,
-    /// The errors that are no findings.
+    /// The errors that no client has seen and that are not among the findings.
     unseen: UnseenErrors,
     /// Whether some finding is about the stored form of a value.
     has_one_way_change: bool,

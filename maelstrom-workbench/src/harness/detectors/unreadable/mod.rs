@@ -82,7 +82,7 @@ struct Received {
     refused: Option<SmolStr>,
 }
 
-/// Whether a node's errors are known to have the runtime's texts if they come from decoding.
+/// Whether a node is known to use this project's runtime, whose texts for decoding errors can be recognised.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Runtime {
     Ours,
@@ -90,7 +90,8 @@ pub(crate) enum Runtime {
 }
 
 impl Watch {
-    /// Whether the nodes of a cluster are to be watched. Within one version, what can't be read shows in its effects.
+    /// Whether the nodes of a cluster need to be watched, which is when it has several versions or upgrades. Within one version,
+    /// an unreadable message or value shows in its effects.
     pub(crate) fn is_needed(layout: &Layout) -> bool {
         layout.versions.len() > 1 || layout.has_upgrades()
     }
@@ -286,8 +287,7 @@ impl Watch {
         Some(self.finding(severity, Subject::Stored { place, before }, flaw))
     }
 
-    /// Returns the finding for a reply that can't be read. `of_service` is its severity if the reply is not
-    /// from a node.
+    /// Returns the finding for a reply that can't be read. `of_service` is the severity to use if the reply is not from a node.
     fn bad_reply(&self, text: &str, of_service: Severity) -> Option<Finding> {
         let (sender, BadMessage { kind, flaw }) = symptom::bad_reply(text)?;
         let (severity, sender) = match self.latest(|it| it.sender.name == sender && it.kind == kind) {

@@ -113,7 +113,8 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// Earlier releases have stored no kind, and a later one may store a kind that this one lacks.
+/// Deserializes a kind, or `Untyped` if there is none. Earlier releases have stored no kind, and a later one may store a kind
+/// that this one lacks.
 fn kind_or_untyped<'de, D: Deserializer<'de>>(deserializer: D) -> Result<DiagnosticKind, D::Error> {
     Ok(Option::deserialize(deserializer)?.unwrap_or(DiagnosticKind::Untyped(String::new())))
 }

@@ -26,12 +26,12 @@ const MAX_MESSAGES: usize = 6;
 
 pub(super) struct Ending {
     heading: String,
-    /// In the order of time.
+    /// The messages, in the order of time.
     pub(super) messages: Vec<Entry>,
 }
 
 impl Ending {
-    /// Returns `None` if there are no messages.
+    /// Creates an ending, or returns `None` if there are no messages.
     pub(super) fn new(heading: String, messages: Vec<Entry>) -> Option<Self> {
         (!messages.is_empty()).then_some(Self { heading, messages })
     }
@@ -82,7 +82,8 @@ impl Run {
         problem.failed_node.clone().or_else(by_index).or_else(in_journal)
     }
 
-    /// `length` is the number of the run's operations and steps of faults.
+    /// Returns the messages with which the story ends, if they help to explain the failure. `length` is the number of the run's
+    /// operations and steps of faults.
     pub(super) fn ending(&self, extent: StoryExtent, length: usize) -> Option<Ending> {
         let kind = self.problems.first().map(|problem| &problem.kind);
         let may_loop = matches!(

@@ -33,7 +33,8 @@ impl Run {
         ends.filter_map(|event| self.hop(event)).collect()
     }
 
-    /// Returns `None` for a message of a client, and for one before the history began.
+    /// Converts an event of the journal to a hop. Returns `None` for a message from or to a client, and for one before the
+    /// history began.
     pub(super) fn hop<'e>(&self, event: &'e Event) -> Option<Hop<'e>> {
         let time = nanos(event.time.checked_sub(self.history_start)?);
         let [name, src, dest] = summary(&event.line);

@@ -16,7 +16,7 @@ use crate::{
     harness::{checker::format, record::Run},
 };
 
-/// A message that comes less often makes no loop.
+/// The number of times that a message has to occur to count as part of a loop.
 const MIN_TURNS: usize = 3;
 /// The number of lines of a turn, unless the messages of one type and sender need more.
 const MAX_LINES: usize = 8;

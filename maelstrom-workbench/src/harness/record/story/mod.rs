@@ -65,7 +65,7 @@ impl StoryExtent {
         }
     }
 
-    /// Any field of a shrunk run may be the cause, so only a huge one is cut.
+    /// Formats the value of an operation. Any field of a shrunk run may be the cause, so there only a huge field is truncated.
     fn value_of(self, operation: &Operation) -> String {
         const MAX_FIELD_CHARS: usize = 2_000;
 
@@ -83,7 +83,7 @@ impl StoryExtent {
         format!(" {{{}}}", shown.collect::<Vec<_>>().join(","))
     }
 
-    /// The beginning and the end of a fault are two steps.
+    /// Returns the maximum number of fault steps that a story lists. The beginning and the end of a fault are two steps.
     fn max_steps_of_faults(self) -> usize {
         match self {
             Self::Shrunk => 40,
@@ -161,7 +161,8 @@ impl Run {
         self.lines_of_steps(extent, 0)
     }
 
-    /// `taken` is the number of other lines on the screen.
+    /// Returns the lines for the steps and the ending of a story, shortened to fit a screen on which `taken` other lines are
+    /// shown.
     fn lines_of_steps(&self, extent: StoryExtent, taken: usize) -> Vec<String> {
         let statuses = Statuses::of(self);
         let steps = self.steps(extent, extent.max_steps_of_faults(), &statuses);
@@ -291,7 +292,8 @@ impl Run {
         format!("{client}: {}{} → {outcome}{mark}", invocation.f, extent.value_of(invocation))
     }
 
-    /// The operation that was open at a problem may be its cause, whatever its reply.
+    /// Whether an operation was refused and was not open when a problem occurred. An operation that was open then may be the
+    /// cause, whatever its reply.
     fn is_refusal_before_problem(&self, completion: &Operation) -> bool {
         completion.kind == Kind::Fail
             && (self.problems.is_empty() || !self.is_open_at_failure(Some(completion)))
@@ -305,7 +307,8 @@ impl Run {
             && self.is_open_at_failure(completion)
     }
 
-    /// The operation that breaks a rule gets its usual reply, and need not be the last to begin. So nothing else points to it.
+    /// Whether an operation was open when a node broke a rule of its engine, if that is the first problem. Nothing else points to
+    /// such an operation: it gets its usual reply, and need not be the last to begin.
     fn is_open_at_broken_rule(&self, completion: Option<&Operation>) -> bool {
         self.problems.first().is_some_and(|problem| problem.kind.is_broken_rule())
             && self.is_open_at_failure(completion)

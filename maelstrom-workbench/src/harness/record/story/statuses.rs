@@ -11,10 +11,10 @@ use crate::{
 };
 
 const MAX_CHARS: usize = 80;
-/// A story has its times in milliseconds.
+/// The nanoseconds in a millisecond, to which a story rounds its times.
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
-/// The changes up to the failure, in the order of time.
+/// The changes of the nodes' statuses up to the failure, in the order of time.
 pub(super) struct Statuses<'r>(Vec<Change<'r>>);
 
 #[derive(Clone, Copy)]

@@ -14,7 +14,7 @@ const SAME_TIME: u64 = 2_000_000;
 /// However long a story is, it keeps this many operations, and this many steps of faults.
 const MIN_OPERATIONS: usize = 4;
 const MIN_FAULTS: usize = 6;
-/// A long story has no more faults of single messages.
+/// The maximum number of faults of single messages that a story lists.
 const MAX_MESSAGE_FAULTS: usize = 8;
 
 pub(super) struct ToldStep {
@@ -88,7 +88,7 @@ impl Steps {
         }
     }
 
-    /// Returns whether there was a step that the story can do without.
+    /// Removes one of the least informative steps. Returns whether there was a step that the story can do without.
     fn leave_out_one(&mut self) -> bool {
         let has_spare_operations = self.count(|kind| !kind.is_fault()) > MIN_OPERATIONS;
         let has_spare_faults = self.count(StepKind::is_fault) > MIN_FAULTS;

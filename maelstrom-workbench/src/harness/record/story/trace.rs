@@ -33,7 +33,8 @@ impl Run {
         self.trace_steps.iter().map(entry).collect()
     }
 
-    /// The step debugger has a recovery too, but tells operations and faults rather than all steps.
+    /// Returns the entry that marks the beginning of the recovery after a trace, if there is one. The step debugger has a
+    /// recovery too, but lists operations and faults rather than all steps.
     pub(super) fn recovery_entry(&self) -> Option<Entry> {
         let time = nanos(self.recovery_start?.saturating_sub(self.history_start));
         Some(Entry::new(time, RECOVERY_BEGINS.to_owned(), StoryTarget::Run))

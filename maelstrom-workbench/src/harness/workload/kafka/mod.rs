@@ -41,7 +41,7 @@ impl Workload for Kafka {
         Box::new(MainGenerator::new(self.0))
     }
 
-    /// A client that has not been used stands for one after a crash.
+    /// Returns sends, an assign, and after an assign a poll. A client that has not been used stands for one after a crash.
     fn domain(&self, earlier: &[Op]) -> Option<Domain> {
         let sends = earlier.iter().filter(|op| op.f == "send").count();
         let send = |key: &str| {

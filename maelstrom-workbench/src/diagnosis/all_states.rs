@@ -12,7 +12,7 @@ use crate::{
     harness::record::{NodeState, Run},
 };
 
-/// The number of steps that record a state, and the expected size of these states together, in bytes.
+/// The limits on recorded states: the number of steps that record one, and their expected total size in bytes.
 const MAX_STEPS: usize = 50_000;
 const MAX_SIZE: usize = 32_000_000;
 
@@ -39,7 +39,7 @@ impl FirstRun<'_> {
     }
 }
 
-/// Returns the number of steps that may record states like these.
+/// Returns how many steps can record a state within the limits, if states are as large as those in `sample`.
 fn affordable_steps(sample: &[NodeState]) -> u64 {
     let size: usize = sample.iter().map(|state| state.text.len()).sum();
     let mean_size = size / sample.len().max(1);
@@ -47,7 +47,7 @@ fn affordable_steps(sample: &[NodeState]) -> u64 {
     (MAX_SIZE / mean_size.max(1)).min(MAX_STEPS) as u64
 }
 
-/// Whether the states span all the time of the others.
+/// Whether the time range of `states` includes the whole time range of `others`.
 fn covers(states: &[NodeState], others: &[NodeState]) -> bool {
     let span = |states: &[NodeState]| Some(states.first()?.time..=states.last()?.time);
     let Some(needed) = span(others) else { return true };

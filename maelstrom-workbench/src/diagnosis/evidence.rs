@@ -23,14 +23,14 @@ const NO_FINDINGS: &str = "so there is no turning point, no shrunk run and no st
 pub struct Evidence {
     /// The run to show: the first one, or a rerun that fails in the same way. Its warnings begin with the `notes`.
     pub run: Run,
-    /// How the runs differ, unless that is a problem of the run; and which of them is shown.
+    /// Remarks for the user: how the reruns differ (unless the run already reports that as a problem), and which run is shown.
     pub notes: Vec<Diagnostic>,
 }
 
 /// The run that is shown.
 enum Shown {
     First,
-    /// None of this many reruns failed in the same way.
+    /// The first run, without its messages, because none of its reruns failed in the same way.
     FirstWithoutMessages {
         reruns: usize,
     },
@@ -71,7 +71,8 @@ impl FirstRun<'_> {
         Diagnosis { evidence: Some(Evidence { run, notes }), store_error, ..Diagnosis::default() }
     }
 
-    /// Makes reruns with a journal, until one makes the same steps or fails in the same way.
+    /// Returns a failing run that has its messages. Makes reruns with a journal until one repeats the first run's steps or fails
+    /// in the same way, and otherwise returns the first run.
     fn with_messages(&self, budget: Budget) -> (Run, Shown) {
         let mut wanted = self.run.clone();
         wanted.problems.retain(|problem| problem.kind != DiagnosticKind::DoesNotRepeat);

@@ -40,17 +40,19 @@ use crate::{
     },
 };
 
-/// How often a run is repeated before a finding rests on it, if that takes no more steps than one of this many parts of the effort.
-/// A choice between two orders stays hidden once in 256 times.
+/// The maximum number of reruns that check a failing run for determinism. Together they may use at most `1 / REPETITIONS` of the
+/// step budget. A random choice between two orders goes unnoticed once in 256 times.
 const REPETITIONS: u64 = 8;
 
-/// The repetitions, and at last the turning point, each get one of this many parts of the time that is left. A shrunk run explains more.
+/// The divisor of the remaining time that gives the time limit of the determinism check, and later that of the search for the
+/// turning point. Shrinking gets more time, since a shrunk run explains more.
 const PARTS_OF_TIME: u32 = 3;
 
 /// The limits of a diagnosis.
 #[derive(Clone, Copy, Debug)]
 pub struct Budget {
-    /// The effort for repeating the run. A run that does not repeat has it for a rerun that fails in the same way.
+    /// The budget for repeating the run. If the run is not deterministic, it is used to look for a rerun that fails in the same
+    /// way.
     pub reruns: Effort,
     /// The effort for the turning point, if that is to be searched for.
     pub turning_point: Option<Effort>,
@@ -67,22 +69,22 @@ pub struct Diagnosis {
     pub turning_point: Option<TurningPoint>,
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
-    /// The steps of that run.
+    /// The transcript of the shrunk run.
     pub shrunk_transcript: Transcript,
     /// The whole run with the statuses of its nodes, if it was repeated to be stored.
     pub with_statuses: Option<Run>,
     /// Whether the deadline or a signal has ended the search for a smaller run.
     pub is_cut_short: bool,
-    /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
+    /// A warning that a node reads the system's clock, if its state shows that. The stored runs have this warning too.
     pub warning: Option<Diagnostic>,
-    /// What there is instead of the others, if the run does not repeat.
+    /// The evidence that replaces all other findings if the run is not deterministic.
     pub evidence: Option<Evidence>,
     /// The error that left the destination incomplete.
     pub store_error: Option<StoreError>,
 }
 
 impl Diagnosis {
-    /// Returns the advice to give nodes a status, if the story of a cluster has none to tell.
+    /// Returns the advice to add a `#[status]` method, if the nodes exchanged messages but the report has no statuses to show.
     pub fn lack_of_statuses(&self) -> Option<&'static str> {
         let run = self.with_statuses.as_ref()?;
         let is_lacking =
@@ -159,7 +161,8 @@ impl FirstRun<'_> {
         Ok(Diagnosis { shrunk: Some(shrunk), shrunk_transcript: transcript, ..diagnosis })
     }
 
-    /// Repeats the run several times, if it is short, unless it is known not to repeat.
+    /// Checks that the run is deterministic by repeating it several times, if it is short enough. Fails at once if the run is
+    /// already known not to repeat.
     pub(crate) fn confirm(&self, effort: Effort, deadline: Option<Deadline>) -> Result<(), Divergence> {
         let known =
             self.run.problems.iter().find_map(|problem| Divergence::of_problem(problem, self.run.clock()));
@@ -169,7 +172,8 @@ impl FirstRun<'_> {
         known.or_else(repeat).map_or(Ok(()), Err)
     }
 
-    /// Each of its runs repeats the first one up to some time, and is compared that far.
+    /// Searches for the event at which the chance of failure rose most. Each rerun repeats the first run up to some time, and is
+    /// compared with it up to that time.
     pub(crate) fn turning_point(
         &self,
         effort: Effort,
@@ -266,7 +270,7 @@ impl FirstRun<'_> {
         config
     }
 
-    /// `rerun` has made the same steps.
+    /// Returns the first run with the journal, logs, statuses and states of `rerun`, which must have made the same steps.
     fn with_details_of(&self, rerun: Run) -> Run {
         let mut run = self.run.clone();
         run.take_texts_of_properties(&rerun);

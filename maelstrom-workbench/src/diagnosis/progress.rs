@@ -23,12 +23,12 @@ use crate::{
 
 /// The default budget of a diagnosis.
 const BUDGET: Duration = Duration::from_secs(10);
-/// The variable that sets a limit in real time instead.
+/// The environment variable that replaces the default budget by a limit in real time, in seconds.
 const VARIABLE: &str = "MAELSTROM_DIAGNOSIS_TIME";
 
 /// The time until the verdict is shown. A diagnosis that is over by then shows it itself, with the explanation.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
-/// The times between lines. Each is as long as the diagnosis has taken so far.
+/// The bounds of the wait between two progress lines. Within them, each wait is as long as the diagnosis has taken so far.
 const MIN_WAIT: Duration = Duration::from_secs(2);
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
@@ -67,12 +67,13 @@ impl Progress {
         self.has_refused_run.load(Relaxed)
     }
 
-    /// Returns the deadline of a stage that gets one of this many parts of the time that is left.
+    /// Returns the deadline of a stage that may use `1 / parts` of the remaining time.
     pub(super) fn deadline_of_part(&self, parts: u32) -> Option<Deadline> {
         self.deadline().map(|deadline| deadline.of_part(parts))
     }
 
-    /// Stores the whole run. That is no search, and for a long run it would leave none of the default time to shrinking.
+    /// Calls `write` to store the whole run, without charging its time to the default budget. For a long run, storing would
+    /// otherwise leave no time for shrinking.
     pub(super) fn store<T>(&self, write: impl FnOnce() -> T) -> T {
         self.enter(Stage::Storing);
 
@@ -156,7 +157,7 @@ fn limit_of_environment() -> Option<Duration> {
     None
 }
 
-/// A signal ends the time, too.
+/// Whether the deadline has passed, or a signal has interrupted the process.
 pub(super) fn is_past(deadline: Option<Deadline>) -> bool {
     is_interrupted() || deadline.is_some_and(|deadline| deadline.is_past(AwakeInstant::now()))
 }

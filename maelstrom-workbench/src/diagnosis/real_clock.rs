@@ -9,12 +9,12 @@ use crate::{
     harness::record::{Diagnostic, NodeState, Run},
 };
 
-/// How `Debug` begins the standard library's points in time.
+/// The prefixes of the `Debug` output of `Instant` and `SystemTime`.
 const TYPES: [&str; 2] = ["Instant {", "SystemTime {"];
 
 impl FirstRun<'_> {
-    /// Returns a warning if the states of a rerun hold a point in time that is another in the next rerun. One that follows virtual
-    /// time is the same.
+    /// Returns a warning if a node's state holds an `Instant` or a `SystemTime` that differs between two reruns, and so comes
+    /// from the system's clock. A value that follows virtual time is equal in both.
     pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<Diagnostic>, Divergence> {
         if recorded.states.iter().all(|state| points_in_time(state).is_empty()) {
             return Ok(None);
@@ -39,7 +39,8 @@ impl FirstRun<'_> {
     }
 }
 
-/// Returns their texts, in an order that does not depend on that of a `HashMap`.
+/// Returns the `Debug` texts of the `Instant` and `SystemTime` values in a state. They are sorted, so that the order of a
+/// `HashMap` does not matter.
 fn points_in_time(NodeState { text, .. }: &NodeState) -> Vec<&str> {
     let beginnings = TYPES.iter().flat_map(|name| text.match_indices(name));
     let mut points: Vec<&str> = beginnings.filter_map(|(at, _)| text[at..].split('}').next()).collect();

@@ -22,7 +22,7 @@ pub struct Destination<'a> {
     pub journal: Journal,
     /// How the run was made, and how to reproduce it.
     pub info: RunInfo,
-    /// Returns the same for the shrunk run.
+    /// Returns the description of a shrunk run: how it was made, and how to reproduce it.
     pub shrunk_info: &'a dyn Fn(&Shrunk) -> RunInfo,
 }
 
@@ -45,7 +45,8 @@ pub enum StoreError {
 }
 
 impl Destination<'_> {
-    /// Writes the run with what a rerun records, unless that differs. The diagnosis gets what this has shown.
+    /// Stores the failing run with the details that a rerun records, or returns an error if the rerun differs. Adds the statuses,
+    /// the warning about the system's clock and any storage error to `diagnosis`.
     pub(super) fn write_run(
         &self,
         first: &FirstRun<'_>,
@@ -116,7 +117,7 @@ impl Destination<'_> {
         Ok(told)
     }
 
-    /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.
+    /// Stores a run that is not deterministic, replacing what the folder has. If `shown` is a rerun, `first` is the first run.
     pub(super) fn write_evidence(&self, shown: &Run, first: Option<&Run>) -> io::Result<()> {
         let info = RunInfo { reproduce: None, ..self.info.clone() };
 

@@ -26,10 +26,10 @@ use crate::{
 const MAX_RUNS: usize = 250;
 /// The number of runs with which a chance is estimated, at least.
 const MIN_SAMPLES: usize = 4;
-/// If the chance is at least this from the beginning, most runs fail, and no event is to blame.
+/// The initial chance of failure from which no turning point is reported, since most runs fail and no event is to blame.
 const LIKELY: f64 = 0.75;
 
-/// Smaller differences can be due to the small number of runs.
+/// The minimum rise in the chance of failure that is attributed to an event. Smaller rises can be sampling noise.
 const MIN_RISE: f64 = 0.25;
 
 /// Searches for the turning point of a failing run, which was made with these options.
@@ -96,7 +96,7 @@ pub(crate) fn turning_point(
     Some(TurningPoint { curve, event, runs: sampler.runs })
 }
 
-/// How many runs have failed.
+/// An estimate of the chance of failure: how many of the sampled runs have failed.
 #[derive(Clone, Copy, Default)]
 struct Chance {
     failed: u32,
@@ -113,7 +113,7 @@ struct ChanceSampler<'o> {
     failure: Failure,
     config: &'o ClusterOptions,
     rerun: Rerun<'o>,
-    /// By the time after which everything is drawn anew.
+    /// The estimated chances of failure, by the time after which the reruns use another seed.
     chances: BTreeMap<Duration, Chance>,
     runs: usize,
 }

@@ -18,7 +18,7 @@ const CRATE: &str = "the crate `maelstrom-deterministic`, if you don't yet. It m
 
 /// The maximum length of a quotation, in characters.
 const MAX_CHARS: usize = 200;
-/// The number of characters that a quotation has before a difference that lies further in.
+/// The number of characters of context that a quotation shows before a difference that lies far into the text.
 const CHARS_BEFORE: usize = 60;
 
 /// The finding that two runs with the same options differ.
@@ -35,12 +35,12 @@ enum Text {
     Seed(String),
     /// Where two runs of a shrunk schedule differ, in several lines.
     ShrunkRun(String),
-    /// All of it, as the problem of a run has it.
+    /// The complete message, as it appears among the problems of a run.
     Whole(String),
 }
 
 impl Divergence {
-    /// Of two steps at the same place in two runs.
+    /// Describes the difference between two steps that have the same index in two runs.
     pub(super) fn between(one: &Finding, other: &Description, clock: HistoryClock) -> Self {
         let (index, one) = (one.index, &one.description);
 
@@ -82,7 +82,8 @@ impl Divergence {
         Self::new(index, one.time, &place, &sides, one.actor, clock)
     }
 
-    /// Of a step that all reruns make alike. The first run made another one, of which there is only the digest.
+    /// Describes a step in which all reruns agree with each other, but differ from the first run. Only the digest of the first
+    /// run's step is known.
     pub(super) fn from_first(rerun: &Finding, first: Digest, clock: HistoryClock) -> Self {
         let Finding { index, digest, description, .. } = rerun;
         let effects = summary(&description.effects.iter().collect::<Vec<_>>(), 0);
@@ -151,7 +152,7 @@ impl Divergence {
         Self { time, clock, text: Text::Seed(lines.join("\n  ")) }
     }
 
-    /// Says that the runs which differ are not the whole ones.
+    /// Marks the divergence as one between two runs of a shrunk schedule, rather than of the whole run.
     #[must_use]
     pub(crate) fn of_shrunk_run(self) -> Self {
         match self.text {
@@ -172,7 +173,7 @@ impl Divergence {
         })
     }
 
-    /// Returns it as a reason for which a run is invalid.
+    /// Converts the divergence to a problem that makes a run invalid.
     pub(crate) fn to_problem(&self) -> Diagnostic {
         let opening = Diagnostic::DOES_NOT_REPEAT;
         let text = match &self.text {
@@ -203,7 +204,7 @@ impl From<Divergence> for io::Error {
     }
 }
 
-/// Returns the effects that `others` do not have as often.
+/// Returns the multiset difference: the `effects` that are left after removing one for each equal entry of `others`.
 fn without<'e>(effects: &'e [String], others: &[String]) -> Vec<&'e String> {
     let mut left: BTreeMap<&str, usize> = BTreeMap::new();
     for other in others {

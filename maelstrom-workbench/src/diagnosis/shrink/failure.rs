@@ -18,7 +18,7 @@ use crate::{
 /// How a run fails. A smaller run has to fail in the same way: else it would show another bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Failure {
-    /// The verdict names the `first`.
+    /// The run has problems of these `kinds`, such as panics. The verdict names the `first`.
     Problems { first: DiagnosticKind, kinds: BTreeSet<DiagnosticKind> },
     /// The checker with this name finds these kinds of errors. The verdict names the one that it has `explained`.
     Checker { name: String, explained: Option<String>, kinds: BTreeSet<String> },
@@ -82,7 +82,8 @@ impl Failure {
     }
 }
 
-/// Takes the explanations from a smaller run that are no reasons of the `original` one, such as that no `read` is left.
+/// Removes from a smaller run the checker explanations that were not reasons for the `original` run's failure, such as that no
+/// `read` is left.
 pub(crate) fn drop_new_findings(smaller: &mut Run, original: &Run) {
     let was_reason = |checker: &str| {
         original.check_results.iter().any(|(name, result)| name == checker && shows_failure(name, result))

@@ -46,15 +46,18 @@ use crate::{
     },
 };
 
-/// With fewer operations, a run is small enough without fixing its latencies.
+/// The minimum number of operations at which shrinking pins the latency of each message. A run with fewer is small enough
+/// without.
 const FEW_OPERATIONS: usize = 6;
 
-/// With more operations and faults, a run is long even if the effort allows some reruns of it.
+/// The number of operations and faults above which a run counts as long, even if the budget allows some reruns of it.
 const LONG_SCHEDULE: usize = 1_000;
-/// Fewer steps go one by one about as quickly as node by node.
+/// The number of steps above which shrinking first removes operations node by node. With fewer, removing them singly is about as
+/// fast.
 const MANY_STEPS: usize = 100;
 
-/// The time up to the anomaly is divided by each of these, since a checker need not name the first case.
+/// The divisors of the time up to the anomaly that give the prefixes of a run to try. A checker need not name the first
+/// occurrence, so a much shorter prefix may fail too.
 const PARTS_OF_BEGINNING: [u32; 4] = [64, 16, 4, 1];
 
 /// Limits of the search for a smaller run. They are the same on every machine, unlike a limit of time.
@@ -67,7 +70,7 @@ pub struct Effort {
 }
 
 impl Effort {
-    /// For a failing test: a second or two in one process.
+    /// The budget of a failing test, which takes a second or two in one process.
     pub const BRIEF: Self = Self { runs: 300, steps: 400_000 };
     /// Usually enough to find the smallest run.
     pub const THOROUGH: Self = Self { runs: 2_000, steps: u64::MAX };
@@ -76,7 +79,7 @@ impl Effort {
 /// Makes a run with other options, if it can.
 pub(crate) type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
 
-/// Like [`Rerun`], with the steps of the run, to which later runs of the result are compared.
+/// Like [`Rerun`], but also returns the transcriber with the run's steps, so that later reruns can be compared with them.
 type TranscribedRerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<(Run, Transcriber)>;
 
 /// A smaller run that fails in the same way as the original one.
@@ -190,14 +193,15 @@ struct Shrinker<'o> {
     steps: u64,
     /// The time that the original run needs up to its failure.
     length: Duration,
-    /// The time at which the present stage ends, if it has only a part of the time.
+    /// The deadline of the current stage of shrinking, if that stage may use only a part of the time.
     pause: Option<Deadline>,
     /// The schedule and the time limit of the run that is being shrunk.
     best: Schedule,
     time_limit: Duration,
-    /// That run, if it is not the original one.
+    /// The run of the `best` schedule, unless that is still the original run.
     found: Option<Found>,
-    /// An earlier run, as long as it is the smaller one. Faults of single messages first make a run larger.
+    /// An earlier failing run, kept while it is smaller than `found`. Splitting a fault into faults of single messages first
+    /// makes a run larger.
     smaller: Option<Found>,
 }
 
@@ -268,8 +272,8 @@ impl Shrinker<'_> {
         Some((run, transcriber))
     }
 
-    /// Tries ever longer beginnings of a run, up to its anomaly. Their steps do not count: together they are at most a few times
-    /// those of the run itself, and the effort would not be enough to get to a late anomaly.
+    /// Tries ever longer prefixes of a run, up to its anomaly, and returns whether one fails. Their steps are not charged to the
+    /// budget, which would not reach a late anomaly. Together they take at most a few times the steps of the run itself.
     fn cut_off(&mut self, original: &Run) -> bool {
         let whole = &original.schedule;
         let anomaly =
@@ -288,8 +292,8 @@ impl Shrinker<'_> {
         is_cut
     }
 
-    /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't
-    /// have caused it.
+    /// Tries the schedule up to the first problem, or up to the end of the operations that show the failure, since later steps
+    /// can't have caused it. If that passes, tries the whole schedule. Returns whether either fails.
     fn try_beginning(&mut self, original: &Run, named: &[Step]) -> bool {
         let whole = &original.schedule;
         let timeout = self.config.timeout_of(self.workload);
@@ -298,7 +302,7 @@ impl Shrinker<'_> {
         end.is_some_and(|end| self.try_ending_at(whole, end)) || self.try_schedule(whole.clone())
     }
 
-    /// Tries a beginning of a schedule, unless that is all of it.
+    /// Tries the prefix of a schedule up to `end`, unless that is the whole schedule. Returns whether it fails in the same way.
     fn try_ending_at(&mut self, whole: &Schedule, end: Duration) -> bool {
         let beginning = smaller_schedules::ending_at(whole, end);
         beginning != *whole && self.try_schedule(beginning)
@@ -344,7 +348,8 @@ impl Shrinker<'_> {
         self.relink();
     }
 
-    /// Removes all operations of a node at once. Those of different nodes alternate, so no piece of the schedule has only needless ones.
+    /// Tries to remove all operations of one node at a time. Operations of different nodes alternate, so no contiguous piece of
+    /// the schedule has only unneeded ones.
     fn reduce_served_nodes(&mut self) {
         let all = self.best.clone();
         let operations = smaller_schedules::operations(&all);
@@ -360,7 +365,8 @@ impl Shrinker<'_> {
         });
     }
 
-    /// A link to a removed call is a fixed id, and would keep all the calls that count up to that id.
+    /// Updates the links from operations to the replies of earlier calls, and keeps the result if it still fails. A link to a
+    /// removed call is a fixed id, and would keep all the calls that count up to that id.
     fn relink(&mut self) {
         let Some(Found { run, .. }) = &self.found else { return };
         let replies = Replies::of(run);
@@ -377,7 +383,7 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Lets `work` have half of the effort that is left.
+    /// Runs `work` with half of the remaining budget.
     fn with_half_the_effort(&mut self, work: fn(&mut Self)) {
         let whole = self.effort;
         self.effort =
@@ -469,7 +475,7 @@ impl Shrinker<'_> {
         }
     }
 
-    /// The operations at a removed node are removed, too.
+    /// Removes as many nodes as possible, together with the operations at them.
     fn without_nodes(&mut self) {
         let all = self.best.clone();
         let nodes = all.nodes.len();
@@ -481,7 +487,7 @@ impl Shrinker<'_> {
         });
     }
 
-    /// Other clients of the same node take over the operations of removed ones.
+    /// Reduces the number of clients per node. The remaining clients of a node take over the operations of removed ones.
     fn without_clients(&mut self) {
         let Schedule { nodes, concurrency, .. } = &self.best;
         let (nodes, concurrency) = (nodes.len(), *concurrency);
@@ -496,7 +502,7 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Changes each step as often as possible.
+    /// Applies `change` to each step of the schedule repeatedly, for as long as the run still fails.
     fn change_steps(&mut self, change: fn(&Schedule, usize) -> Option<Schedule>) {
         for step in 0..self.best.steps.len() {
             while !self.is_exhausted()
@@ -524,7 +530,7 @@ impl Shrinker<'_> {
     }
 }
 
-/// By the clock of the run's schedule.
+/// Returns the time of a run's first problem, by the clock of its schedule.
 fn time_of_first_problem(run: &Run) -> Option<Duration> {
     Some(run.problems.first()?.time.saturating_sub(run.history_start.max(run.setup_end.time)))
 }

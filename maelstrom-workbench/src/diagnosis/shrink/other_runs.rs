@@ -12,7 +12,8 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// A schedule with this many steps can be told whole, with the changes of status between them.
+/// The schedule size at which shrinking stops looking for other runs. A report can show this many steps in full, with the changes
+/// of status between them.
 const FEW_STEPS: usize = 16;
 
 /// The length above which reruns are so slow that shrinking looks for another, short run early: after
@@ -21,9 +22,10 @@ const LONG: Duration = Duration::from_secs(16);
 const STEPS_FOR_LONG_RUN: u64 = 400_000;
 const PARTS_OF_TIME: u32 = 4;
 
-/// The steps after which no other run is drawn.
+/// The total number of steps after which no run with another seed is started.
 const MAX_STEPS: u64 = 1_500_000;
-/// Other runs take these parts of the time up to the failure, in turn, since a protocol may need any of them.
+/// The divisors of the time up to the failure that give the lengths of the other runs. They are used in turn, since a protocol
+/// may need any of these lengths.
 const PARTS_OF_LENGTH: [u64; 4] = [8, 4, 8, 2];
 const MIN_SECONDS: u64 = 4;
 
@@ -65,7 +67,8 @@ impl Shrinker<'_> {
         is_finished
     }
 
-    /// Returns the smallest of the shrunk runs, if it is smaller than the original one has become.
+    /// Makes runs with other seeds, and shrinks those that fail in the same way. Returns the smallest result, if it is smaller
+    /// than the shrunk original.
     fn shrink_other_runs(&mut self) -> Option<Found> {
         let (mut smallest, mut to_beat) = (None, self.smallest_size());
         let (mut drawn, mut steps) = (0, 0);

@@ -17,24 +17,25 @@ use crate::{
     timed::{config::ClusterOptions, control::ControlRuns},
 };
 
-/// The schedules that may stand for a failing run: none is harder on the nodes than the test allows, or lacks the load that
-/// a property needs.
+/// The constraints on the schedules that shrinking may try. No schedule may be harder on the nodes than the test allows, or lack
+/// the load that a property needs.
 #[derive(Debug)]
 pub(crate) struct Scope {
     tolerance: Tolerance,
     layout: Layout,
     original: Schedule,
     intensity: FaultIntensity,
-    /// Properties, scenarios and setups count nodes, and name them.
+    /// Whether all nodes have to stay, as when properties, scenarios or setups may count nodes or name them.
     pub(super) keeps_nodes: bool,
-    /// Whether the failure is that something has not happened, for which an upgrade, a join or a final jump may be due.
+    /// Whether upgrades, joins and final jumps of time have to stay. They do if the failure is a lack of progress, which may
+    /// depend on them.
     keeps_changes: bool,
     /// Whether all operations stay, at their times, and the run keeps its length.
     pub(super) keeps_load: bool,
 }
 
 impl Scope {
-    /// `rerun` makes a control run, if one is needed.
+    /// Determines the scope for a failing run. `rerun` makes a control run, if one is needed.
     pub(crate) fn from_control_runs(
         original: &Run,
         config: &ClusterOptions,
@@ -64,7 +65,7 @@ impl Scope {
         }
     }
 
-    /// Lets a smaller run that keeps the load have this length, in place of the original's.
+    /// Sets the length that a smaller run has to keep if it keeps the load, in place of the original run's length.
     pub(super) fn lengthen_original(&mut self, length: Duration) {
         self.original.end = Some(length);
     }
@@ -96,12 +97,13 @@ impl Scope {
             && FaultIntensity::of(smaller, &self.layout).is_within(&self.tolerance, &self.intensity)
     }
 
-    /// Whether it still has a schedule whose `run` is known. A fault without an end has lasted as long as the main phase.
+    /// Whether a schedule is still within the scope, given how its `run` went. A fault without an end has lasted as long as the
+    /// main phase.
     pub(super) fn has_as_played(&self, smaller: &Schedule, run: &Run) -> bool {
         self.has(&as_played(smaller, run))
     }
 
-    /// Returns the schedule with the length that it has to have.
+    /// Returns the schedule, extended if necessary to the length that the load or its late messages require.
     pub(super) fn lengthened(&self, smaller: Schedule) -> Schedule {
         let of_load = self.keeps_load.then(|| self.original.length());
         // A late message must not take the time of the recovery.

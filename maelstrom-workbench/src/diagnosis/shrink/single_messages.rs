@@ -28,7 +28,7 @@ use crate::{
 struct Message<'j> {
     sent: Duration,
     heading: Heading<'j>,
-    /// What became of it and of its copies, in order.
+    /// The journal events in which the message and its copies arrived or were lost, in order.
     ends: Vec<&'j Event>,
 }
 
@@ -112,8 +112,8 @@ impl Message<'_> {
         self.ends.iter().filter(|end| end.kind == EventKind::Receive).map(|end| end.time)
     }
 
-    /// Returns what has to happen to it, apart from copies. The journal does not tell which latencies a fault has changed, so
-    /// all are fixed that it may have.
+    /// Returns the drop or the delay that reproduces what happened to the message, apart from copies. The journal does not show
+    /// which latencies a fault has changed, so every latency that it may have changed is pinned.
     fn fate(&self, is_reordered: bool, is_held: bool) -> Option<Fate> {
         let first = self.ends.first()?;
         if first.kind == EventKind::Lost {
@@ -127,7 +127,7 @@ impl Message<'_> {
 }
 
 impl Series {
-    /// Returns when a fault begins to wait for the next message, and how many it passes over.
+    /// Returns the start time and the `skip` count of a fault that is to hit the message sent at the time `sent`.
     fn approach(&self, sent: Duration) -> (Duration, u32) {
         let earlier = self.sent.partition_point(|other| *other < sent);
         let previous = self.sent[..earlier].last().copied().unwrap_or_default();
@@ -136,14 +136,15 @@ impl Series {
         (MessageFault::start_of_wait(sent, previous), skip)
     }
 
-    /// Returns the number of messages that arrived at a time before the one with this id.
+    /// Returns the number of messages that arrived at exactly this time, ahead of the message with this id.
     fn arrivals_before(&self, time: Duration, id: u64) -> u32 {
         let earlier = self.arrived.iter().filter(|other| other.0 == time && other.1 < id);
         u32::try_from(earlier.count()).unwrap_or(u32::MAX)
     }
 }
 
-/// Returns the fault of a step that begins or ends one that hits messages at random. Slow links hit all.
+/// Returns the fault of a step, if it begins or ends a fault that hits messages at random. A slow link does not count, since it
+/// hits all messages.
 fn random_fault(step: &Step) -> Option<&Fault> {
     let Scheduled::Fault(fault) = &step.action else { return None };
     let is_random = matches!(fault.kind(), FaultKind::Messages(kind) if kind != LinkFaultKind::Slow);
@@ -151,7 +152,8 @@ fn random_fault(step: &Step) -> Option<&Fault> {
     (is_random && !matches!(fault, Fault::Message(_))).then_some(fault)
 }
 
-/// Returns the time of the journal at which that of the schedule begins, from the first step that the history has at once.
+/// Returns the start of the main phase by the journal's clock. It is computed from the first scheduled step that enters the
+/// history immediately.
 fn start_of_main_phase(run: &Run) -> Option<Duration> {
     let step = run.schedule.steps.iter().find(|step| step.message_fault().is_none())?;
     let is_its_entry = |entry: &&Operation| match &step.action {
@@ -173,7 +175,7 @@ fn reorderings(run: &Run) -> Vec<std::ops::Range<Duration>> {
     windows.into_iter().flatten().map(|(start, end)| time(start)..end.map_or(Duration::MAX, time)).collect()
 }
 
-/// Returns the messages by their ids, but for those of clients.
+/// Returns the messages of a run's journal by their ids, except those from or to clients.
 fn messages(run: &Run) -> BTreeMap<u64, Message<'_>> {
     let services = service::all(false);
     let is_server = |name: &str| {

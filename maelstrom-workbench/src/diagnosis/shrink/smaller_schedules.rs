@@ -14,13 +14,14 @@ use crate::harness::{
 /// The shortest wait between two steps that is reduced.
 const MIN_WAIT: Duration = Duration::from_millis(10);
 
-/// This many faults of single messages say more than the random fault that they stand for, and are as easy to read.
+/// The number of faults of single messages that do not count towards the size of a schedule. Up to this many say more than the
+/// random fault that they replace, and are as easy to read.
 const FREE_MESSAGE_FAULTS: usize = 8;
 
 /// The steps that begin and end a fault, by their numbers.
 pub(crate) type Window = (usize, Option<usize>);
 
-/// Returns the number by which schedules are compared.
+/// Returns the size that shrinking minimises: the number of steps, not counting the first few faults of single messages.
 pub(super) fn size(schedule: &Schedule) -> usize {
     let of_messages = schedule.steps.iter().filter(|step| step.message_fault().is_some()).count();
     schedule.steps.len() - of_messages.min(FREE_MESSAGE_FAULTS)
@@ -51,7 +52,7 @@ pub(crate) fn named_operations(run: &Run) -> Vec<Step> {
     named_invocations(run).map(|(step, _)| step.clone()).collect()
 }
 
-/// Returns the time at which the last of those has ended.
+/// Returns the time at which the last of the operations that show the failure has ended.
 pub(super) fn end_of_named_operations(run: &Run) -> Option<Duration> {
     let entries = run.history.outline().operations();
 
@@ -62,7 +63,7 @@ pub(super) fn end_of_named_operations(run: &Run) -> Option<Duration> {
     ends.max()
 }
 
-/// Returns them with the positions of their invocations.
+/// Returns the scheduled operations that show the failure, each with the position of its invocation in the history.
 fn named_invocations(run: &Run) -> impl Iterator<Item = (&Step, usize)> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
     let check_result =
@@ -120,7 +121,7 @@ pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule 
     fewer
 }
 
-/// Returns the schedule with a fault on one node less, if it is on several.
+/// Returns the schedule in which the fault at this step hits one node fewer, if it hits several.
 pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Schedule> {
     let Scheduled::Fault(fault) = &schedule.steps.get(step)?.action else { return None };
     let last = match fault {
@@ -139,7 +140,7 @@ pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Sc
     Some(schedule)
 }
 
-/// Returns the schedule with half the wait before a step, or none if it was short. All later steps come earlier.
+/// Returns the schedule with the wait before a step halved, or removed if it was short. All later steps move earlier.
 pub(crate) fn with_shorter_wait(schedule: &Schedule, step: usize) -> Option<Schedule> {
     let time = schedule.steps.get(step)?.time;
     let before = step.checked_sub(1).map_or(Duration::ZERO, |before| schedule.steps[before].time);
@@ -155,7 +156,8 @@ pub(crate) fn with_shorter_wait(schedule: &Schedule, step: usize) -> Option<Sche
     Some(schedule)
 }
 
-/// Moves a step earlier, since the time after `since` was shortened by `less`. A copy stays that of the same message.
+/// Moves a step earlier, because the time after `since` was shortened by `less`. A step that copies a message still copies the
+/// same one.
 fn move_earlier(step: &mut Step, less: Duration, since: Duration) {
     if let Scheduled::Fault(Fault::Message(fault)) = &mut step.action
         && let Fate::Copy(age) = fault.fate

@@ -10,7 +10,7 @@ use crate::harness::{
 };
 
 impl Shrinker<'_> {
-    /// Leaves out the final jumps, or else makes one of them, or else keeps those that are needed.
+    /// Reduces the final jumps of time: tries to merge them into one, and then removes those that the failure does not need.
     pub(super) fn reduce_final_jumps(&mut self) {
         let all = self.best.clone();
         let with = |jumps: &[Duration]| Schedule { final_jumps: jumps.to_vec(), ..all.clone() };
@@ -58,7 +58,7 @@ fn with_length(schedule: &Schedule, number: usize, length: Duration) -> Schedule
     changed
 }
 
-/// Returns the schedule without a step, if that is a jump whose time a later jump can take over.
+/// Returns the schedule in which the jump of time at this step is merged into the next jump, if there are both.
 fn with_jump_added_to_next(schedule: &Schedule, step: usize) -> Option<Schedule> {
     let Scheduled::Fault(Fault::TimeJump(length)) = schedule.steps.get(step)?.action else { return None };
 

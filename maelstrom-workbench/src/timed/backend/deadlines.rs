@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-/// A tournament tree. Nearly every step of a node moves its deadline, which here takes no allocation and no search.
+/// The deadlines of all nodes, in a tournament tree. Nearly every step of a node moves its deadline, which here takes no
+/// allocation and no search.
 pub(super) struct Deadlines {
-    /// The second half has the nodes. Each entry `k` before it is the lesser of `2k` and `2k + 1`, so entry 1 is the least.
+    /// The tree as an array, whose second half holds one leaf per node. Each earlier entry `k` is the lesser of `2k` and `2k +
+    /// 1`, so entry 1 is the least.
     entries: Vec<Entry>,
 }
 

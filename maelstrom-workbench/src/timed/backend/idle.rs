@@ -8,7 +8,8 @@ use maelstrom::driver_api::AnyEngine;
 use super::{SimulatedBackend, node::NodeSlot};
 
 impl SimulatedBackend<'_> {
-    /// Moves the deadlines of nodes close to the next event, if that is far away. `next_input` is that of the cluster and the scenario.
+    /// Fast-forwards through a long wait: moves the deadlines of nodes close to the next event, if that is far away. `next_input`
+    /// is the time of the next event of the cluster or the scenario.
     #[inline]
     pub(super) fn skip_upkeep(&mut self, next_input: Duration) {
         if next_input.saturating_sub(self.now) < AnyEngine::LONG_WAIT {
@@ -22,7 +23,7 @@ impl SimulatedBackend<'_> {
         }
     }
 
-    /// Undoes that, since the next event may now come earlier.
+    /// Restores the deadlines that `skip_upkeep` has moved, since the next event may now come earlier.
     pub(super) fn restore_upkeep(&mut self) {
         (0..self.nodes.len()).for_each(|node| self.reschedule(node));
     }

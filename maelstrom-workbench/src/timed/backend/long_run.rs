@@ -9,7 +9,7 @@ use crate::{
     timed::cluster::Cluster,
 };
 
-/// The CPU time of the first line. Each further one comes after as long again.
+/// The CPU time after which a run prints its first progress line. Each further line comes when the time has doubled.
 const FIRST_LINE: Duration = Duration::from_secs(10);
 /// The number of turns of the event loop between two readings of the clock.
 const TURNS_PER_READING: u64 = 1 << 10;
@@ -17,7 +17,8 @@ const TURNS_PER_READING: u64 = 1 << 10;
 #[derive(Default)]
 pub(super) struct LongRun {
     turns: u64,
-    /// The thread's CPU time at the first reading, and the run's at which the next line is due.
+    /// The thread's CPU time at the first reading of the clock, and the CPU time of the run at which the next progress line is
+    /// due.
     times: Option<(Duration, Duration)>,
 }
 

@@ -16,7 +16,7 @@ const PACED_TIMERS: &str = "timers that make up for each period of a jump of tim
                             it passes a Unix time to `at`, and a delay to `after`";
 
 impl SimulatedBackend<'_> {
-    /// Takes the notices from a node's output, to which that may add failures.
+    /// Handles the notices about timers and stored data in a node's output. This may add failures to the output.
     #[cold]
     pub(super) fn take_notices(&mut self, node: usize) {
         // The members of a replicated service share their data.
@@ -43,7 +43,8 @@ impl SimulatedBackend<'_> {
         }
     }
 
-    /// Lets the engines of a derived test report their open requests when they are dropped.
+    /// Tells the engines of a derived test that the run has ended without a problem, so that they report their open requests when
+    /// dropped.
     pub(super) fn announce_ending(&self) {
         if let Some(evidence) = self.evidence.as_ref().filter(|_| !self.cluster.recording.has_problems()) {
             let has_year = self.cluster.config.final_jumps() == TimeJump::FINAL_YEAR;
@@ -51,7 +52,7 @@ impl SimulatedBackend<'_> {
         }
     }
 
-    /// Judges the timers at the end of a whole run. An earlier problem may be why one fails.
+    /// Reports a failing timer at the end of a whole run, unless the run has an earlier problem that may be the cause.
     pub(super) fn report_failing_timer(&mut self) {
         if !self.cluster.recording.has_problems() {
             self.cluster.recording.report(self.timers.problem(&self.names));

@@ -9,7 +9,8 @@ pub(super) const MAX_BYTES: usize = 32 << 20;
 /// The maximum length of one text, in characters.
 const MAX_CHARS: usize = 1 << 20;
 
-/// The last items that were added. Older ones are dropped beyond a number, or beyond a size of their texts.
+/// A bounded queue of the most recent items. The oldest are dropped when the number of items or the total size of their texts
+/// exceeds its limit.
 pub(super) struct Recent<T> {
     items: VecDeque<T>,
     max_items: usize,

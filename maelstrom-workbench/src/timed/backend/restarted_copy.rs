@@ -8,7 +8,7 @@ use crate::harness::{
 };
 
 impl<'h> SimulatedBackend<'h> {
-    /// Keeps the inputs of the node, to compare it with copies at the end.
+    /// Starts recording the inputs of the only node, so that it can be compared with restarted copies at the end of the run.
     pub(crate) fn keep_incarnations(&mut self, create: CreateEngine<'h>) {
         let slot = &mut self.nodes[0];
 

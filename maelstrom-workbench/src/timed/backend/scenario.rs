@@ -51,7 +51,8 @@ pub(crate) struct ScenarioRun {
     faults: Rc<RefCell<Vec<Fault>>>,
     /// The time of the first step.
     started_at: Option<Duration>,
-    /// Only its own steps change it, and the backend asks after those of every node.
+    /// The cached deadline of the scenarios. Only their own steps change it, while the backend asks for it after every step of a
+    /// node.
     deadline: Option<Duration>,
 }
 
@@ -112,17 +113,17 @@ impl ScenarioRun {
         }
     }
 
-    /// The time at which it has to continue, if no reply arrives before. `None` before the first step.
+    /// The time at which the scenarios have to continue if no reply arrives earlier. `None` before the first step.
     pub(crate) fn deadline(&self) -> Option<Duration> {
         self.deadline
     }
 
-    /// Whether it has to start or continue, even without replies.
+    /// Whether the scenarios have to start or continue now, even without replies.
     pub(crate) fn is_due(&self, now: Duration) -> bool {
         self.started_at.is_none() || self.deadline().is_some_and(|deadline| deadline <= now)
     }
 
-    /// Continues with these replies. Returns how it has ended, if it has.
+    /// Delivers these replies and polls the scenarios. Returns their result, if they have ended.
     pub(crate) fn step(
         &mut self,
         now: Duration,
@@ -190,7 +191,8 @@ fn is_join(step: &Fault) -> bool {
     matches!(step, Fault::Node(NodeChange::Join, _))
 }
 
-/// Runs scenarios until all have ended, or one fails. That does not drop the others, whose calls would seem to time out.
+/// Combines scenarios into one future that runs until all have ended, or one fails. A failure does not drop the others, whose
+/// calls would then seem to time out.
 fn together(mut running: Vec<ScenarioFuture>) -> ScenarioFuture {
     Box::pin(poll_fn(move |context| {
         let mut next = 0;
@@ -227,7 +229,7 @@ impl ScenarioError {
     }
 }
 
-/// `at tests/bank.rs:52:14: …`.
+/// Formats the error with its source location: `at tests/bank.rs:52:14: …`.
 impl fmt::Display for ScenarioError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "at {}: {}", self.location, self.error)

@@ -23,7 +23,8 @@ pub(super) struct States {
     budget: Budget,
 }
 
-/// Only the last states are kept, so large ones are not formatted long before the end of their time.
+/// The estimate that decides whether a step formats its state. Only the last states are kept, so large states are not formatted
+/// long before the end of the recorded period.
 #[derive(Default)]
 struct Budget {
     /// The steps that were to record a state, and the time of the first.

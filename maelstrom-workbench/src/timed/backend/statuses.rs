@@ -7,7 +7,7 @@ use maelstrom::driver_api::StatusWatch;
 use super::recent::Recent;
 use crate::harness::{node::SimulatedNode, record::StatusChange};
 
-/// The last changes, and what it takes to notice the next.
+/// The most recent changes of the nodes' statuses, and the state needed to detect further changes.
 pub(super) struct Statuses {
     names: Vec<String>,
     watches: Vec<StatusWatch>,
@@ -37,7 +37,7 @@ impl Statuses {
         Some(status)
     }
 
-    /// A node that restarts has a new status, even if it reads the same.
+    /// Forgets the last status of a node, so that its status after a restart counts as a change even if the text is the same.
     pub(super) fn forget(&mut self, node: usize) {
         self.watches[node] = StatusWatch::default();
     }

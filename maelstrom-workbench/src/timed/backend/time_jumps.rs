@@ -22,7 +22,8 @@ impl SimulatedBackend<'_> {
         }
     }
 
-    /// Lets a jump count as one before the node's start. Otherwise the calls of `#[init]` would time out, and the start would fail.
+    /// Applies a jump of time to a node that is not up, as if the jump had come before the node's start. Otherwise the calls of
+    /// `#[init]` would time out, and the start would fail.
     fn move_wall_clock(&mut self, node: usize, length: Duration) {
         let slot = &mut self.nodes[node];
         slot.missed_jumps += length;

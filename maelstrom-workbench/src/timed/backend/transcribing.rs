@@ -17,7 +17,8 @@ use crate::{
     timed::transcript::{Actor, Beginning, EngineStep},
 };
 
-/// The handlers that have run in the current step, if they are wanted. A program in lock step does not tell them.
+/// The names of the handlers that have run in the current step, if they are being recorded. An external program that runs in lock
+/// step does not report them.
 #[derive(Default)]
 pub(crate) struct HandlerNames {
     is_wanted: Cell<bool>,

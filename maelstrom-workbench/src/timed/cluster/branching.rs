@@ -15,8 +15,9 @@ const LEAD: Duration = Duration::from_nanos(4);
 /// The time that a branch needs to end the faults that it takes over.
 const MARGIN: Duration = Duration::from_millis(1);
 
-/// A run that is no branch reports every moment in this many steps or this part of its time, whichever is longer. After that, it reports
-/// only the first moment of each property. A late moment takes long to repeat, and evaluating properties can double the cost of a step.
+/// The period in which a run that is not a branch reports every moment at which a `sometimes` property becomes true: this many
+/// steps or `1 / SAMPLED_PART` of its time, whichever is longer. After that, it reports only the first moment of each property. A
+/// late moment takes long to repeat, and evaluating properties can double the cost of a step.
 const SAMPLED_STEPS: u64 = 3_000;
 const SAMPLED_PART: u32 = 4;
 

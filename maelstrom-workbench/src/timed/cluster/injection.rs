@@ -21,7 +21,7 @@ impl Cluster<'_> {
         due.filter_map(|(due, fault)| Some(&*copied_at(&fault.message_fault()?, due, &self.transport)?.line))
     }
 
-    /// Makes a step of the nemesis, and records it.
+    /// Begins or ends a fault, and records that in the history.
     pub(crate) fn inject(&mut self, step: &Fault, actions: &mut Vec<BackendAction>) {
         let elapsed = self.main_elapsed();
         let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
@@ -100,7 +100,8 @@ impl Cluster<'_> {
         self.recording.recorder().faults_ended(kind, revived.as_deref());
     }
 
-    /// Changes a node. That is impossible after shrinking has removed an earlier step, for example.
+    /// Applies an upgrade, downgrade, disk loss, join or leave to a node. An impossible change is only recorded, as when
+    /// shrinking has removed an earlier step that it needs.
     fn change_node(&mut self, change: NodeChange, node: usize, actions: &mut Vec<BackendAction>) {
         if !self.nodes.apply(change, node) {
             return self.recording.recorder().node_changed(change, None);
@@ -125,7 +126,8 @@ impl Cluster<'_> {
         self.recording.recorder().node_changed(change, Some(node));
     }
 
-    /// A node that is killed stays down, and shows the change when it restarts.
+    /// Kills and restarts a node if it is running. A node that is already killed stays down, and shows the change when it
+    /// restarts.
     fn restart_if_running(&mut self, node: usize, actions: &mut Vec<BackendAction>) {
         if self.transport.is_connected(node) {
             self.kill(node, actions);

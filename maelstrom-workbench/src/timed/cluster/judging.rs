@@ -27,7 +27,7 @@ pub(super) struct EndState {
     running: BTreeSet<usize>,
     loop_warning: Option<String>,
     unused_faults: Vec<Diagnostic>,
-    /// The objection to nodes that have answered no repetition.
+    /// The failing check result for nodes that have answered none of the requests that were repeated after the run.
     pub(super) silence: Option<CheckResult>,
 }
 
@@ -163,7 +163,8 @@ impl Run {
     }
 }
 
-/// Reports the mistakes of a run that has ended. One that is a problem comes before the timeout that it has led to.
+/// Reports the protocol mistakes that nodes have made in a run that has ended. Those that make the run invalid go before its
+/// other problems, such as the timeouts that they have caused.
 fn report_mistakes(mistakes: &mut Mistakes, config: &ClusterOptions, recording: &mut Recording) {
     let found = mistakes.take_diagnostics(&recording.run, config.compat);
     let (problems, warnings): (Vec<_>, Vec<_>) =
@@ -180,8 +181,8 @@ fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recor
     recording.warnings.iter().cloned().chain(further).collect()
 }
 
-/// Makes warnings of the run of those that checkers have about requests, since only a run's warnings have a kind. An error that
-/// was not compared may hide a failure, so it is reported from whichever run of a search has it.
+/// Removes the checkers' warnings about requests from their results, and returns them as warnings of the run, since only those
+/// have a kind. An error that was not compared may hide a failure, so it is reported from whichever run of a search has it.
 fn take_warnings_about_requests(check_results: &mut [(String, CheckResult)]) -> Vec<Diagnostic> {
     const KINDS: [(Quirk, DiagnosticKind); 2] =
         [(Quirk::UncountedRequests, DiagnosticKind::Remark), (Quirk::UncheckedRefusals, DiagnosticKind::Gap)];

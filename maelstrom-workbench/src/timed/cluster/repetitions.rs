@@ -30,11 +30,13 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// The length of the first try. That one often comes too soon after the end of a fault, and most clusters need no longer.
+/// The length of the first try at repeating the unserved requests. That try often comes too soon after the end of a fault, and
+/// most clusters need no longer.
 const FIRST_TRY: Duration = Duration::from_secs(1);
 /// The minimum length of the last try in a user's own protocol, whose leases and backoffs are not known.
 const MIN_LAST_TRY: Duration = Duration::from_secs(60);
-/// How far the clocks jump after that try, so that leases, quotas and long polls expire. Simulating a whole day would take too long.
+/// How far the clocks jump after the last regular try, so that leases, quotas and long polls expire. Simulating a whole day would
+/// take too long.
 const JUMP: Duration = Duration::from_hours(24);
 /// The length of the try after the jump.
 const TRY_AFTER_JUMP: Duration = Duration::from_secs(16);
@@ -58,7 +60,7 @@ pub(super) struct Repetitions {
     length: Duration,
     /// Whether the tries so far are enough for a verdict.
     is_over: bool,
-    /// Whether a jump of time and a further try have yet to follow those.
+    /// Whether a jump of time and one more try have yet to follow the regular tries.
     may_jump: bool,
 }
 
@@ -71,8 +73,9 @@ struct QueuedProbe {
 }
 
 impl Cluster<'_> {
-    /// Continues a run that is done, if the cluster owes something. The backend then drives it until it is done again, and calls
-    /// [`end_repetitions`](Self::end_repetitions). `can_jump` says whether the backend can move the clocks of its nodes.
+    /// Begins to repeat the requests that the cluster has not served, after the run is done. Returns whether there are any. If
+    /// so, the backend drives the cluster until it is done again, and calls [`end_repetitions`](Self::end_repetitions).
+    /// `can_jump` says whether the backend can move the clocks of its nodes.
     pub(crate) fn begin_repetitions(&mut self, checks: &Options, can_jump: bool) -> bool {
         let (roster, workload) = (&self.nodes.roster, self.workload);
 
@@ -116,7 +119,8 @@ impl Cluster<'_> {
         true
     }
 
-    /// Puts the record of the run back. Repetitions that a signal or a limit has cut short prove nothing.
+    /// Ends the repetitions, stores their result, and restores the recording of the run. Repetitions that a signal or a limit has
+    /// cut short prove nothing.
     pub(crate) fn end_repetitions(&mut self) {
         let Repetitions { recording, mistakes, tries, is_over, .. } =
             *self.repetitions.take().expect("they have begun");
@@ -156,7 +160,8 @@ impl Cluster<'_> {
         true
     }
 
-    /// Takes a message to a client, if requests are being repeated. The reply to an `init` goes its usual way.
+    /// Handles a message to a client while requests are being repeated, and returns whether it did. The reply to an `init` is
+    /// left to the usual path.
     #[inline]
     pub(super) fn take_reply_to_repetition(&mut self, node: usize, client: Address, line: &str) -> bool {
         let Some(repetitions) = &mut self.repetitions else { return false };
@@ -211,7 +216,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Plans the owed requests for the first half of a try, each at its own node first.
+    /// Queues the unserved requests for the first half of a try, each for its original node first.
     fn queue_owed_requests(&self, repetitions: &mut Repetitions) {
         let mut probes = Vec::new();
 

@@ -52,7 +52,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Ends the main phase early if the history has become too large.
+    /// Counts the size of a reply, and ends the main phase early if the history has become too large.
     fn count_reply(&mut self, message: &InFlight) {
         let is_within_limit = self.transport.volume.add_reply(message.line.len());
         if is_within_limit || !self.phases.is_main() {
@@ -286,7 +286,7 @@ impl Cluster<'_> {
         Some(self.clients.scenario.as_mut()?.connect(count, &self.config, &mut self.transport))
     }
 
-    /// Sends a message of a scenario to a node. It is recorded as an operation, unless it is administration.
+    /// Sends a message of a scenario to a node. It is recorded as an operation, unless the scenario runs beside a workload.
     pub(crate) fn send_scenario_message(&mut self, client: usize, dest: &str, line: &str) {
         let scenario = self.clients.scenario.as_mut().expect("there is a scenario");
         let prepared =

@@ -15,7 +15,7 @@ use crate::harness::{detectors::mistakes::Mistake, handshake::Stage, record::Dia
 const MAX_START: Duration = Duration::from_secs(120);
 
 impl Cluster<'_> {
-    /// Applies this rule to the run.
+    /// Allows nodes more time for their handshakes than Maelstrom does, unless `compat` is set.
     pub(crate) fn allow_slow_starts(&mut self) {
         self.clients.allows_slow_starts = !self.config.compat;
     }
@@ -55,7 +55,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Says so if a request has timed out only at the last limit.
+    /// Reports a node whose handshake has timed out even though its timeout was extended to the maximum.
     pub(super) fn name_endless_start(&mut self, request: Pending) {
         if let Requester::Handshake(node, _) = request.requester
             && request.timeout_at == request.sent + MAX_START

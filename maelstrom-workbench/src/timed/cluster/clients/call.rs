@@ -60,7 +60,7 @@ impl Call {
         Ok(Self { node, kind: kind.to_owned(), members, is_one_way: false, is_marked: false })
     }
 
-    /// Checks its fields, before it gets a key.
+    /// Checks that the call has only `known` fields. This has to happen before the call gets an idempotency key.
     ///
     /// # Errors
     /// If one of them is not known.
@@ -69,7 +69,8 @@ impl Call {
         check_fields(&serde_json::from_str(&body)?, known)
     }
 
-    /// Asks the node to check the fields within its values too, before the call gets a key. `is_flattened` says that the top level has such fields.
+    /// Marks the call so that the node also checks for unknown fields in nested values. This has to happen before the call gets
+    /// an idempotency key. `is_flattened` says that the request type has flattened fields.
     pub fn mark_as_http(&mut self, is_flattened: bool) {
         if !self.is_one_way && (is_flattened || self.members.contains('{')) {
             self.members += &mark();
@@ -77,7 +78,7 @@ impl Call {
         }
     }
 
-    /// Gives it an idempotency key.
+    /// Gives the call an idempotency key.
     ///
     /// # Errors
     /// If it is one-way, or no node would take the key.
@@ -89,7 +90,7 @@ impl Call {
         Ok(())
     }
 
-    /// Returns what it shares with its other attempts, if it has a key.
+    /// Returns the identity that all attempts of the call share, if it has an idempotency key.
     pub(super) fn keyed(&self) -> Option<KeyedCall> {
         if self.kind != KEYED {
             return None;
@@ -97,7 +98,7 @@ impl Call {
         KeyedCall::of(&recordable(&self.unmarked_body())?)
     }
 
-    /// Returns it for a history. What is not [`recordable`] is kept as text.
+    /// Converts the call to an operation of the history. A body that is not [`recordable`] is kept as text.
     pub(super) fn op(&self) -> Op {
         let body = self.unmarked_body();
         let as_text = || Op { f: self.kind.clone().into(), value: body.as_str().into(), is_final: false };

@@ -21,13 +21,14 @@ pub(crate) struct CallWithOptions {
     /// When its current operation began, and its current attempt.
     invoked_at: Duration,
     attempted_at: Duration,
-    /// The unknown outcome of an attempt with a key. It completes the operation unless a retry learns more.
+    /// The unknown outcome of an earlier attempt with an idempotency key. It becomes the operation's completion unless a retry
+    /// learns more.
     doubt: Option<Completion>,
 }
 
 /// What follows an attempt.
 pub(super) struct AttemptEnd {
-    /// `None` if the operation goes on.
+    /// The completion of the operation, or `None` if the operation goes on.
     pub(super) completion: Option<Completion>,
     /// The pause before a retry. Without one, the call is over.
     pub(super) pause: Option<Duration>,
@@ -81,7 +82,8 @@ impl CallWithOptions {
         AttemptEnd { completion: self.doubt.take_if(|_| pause.is_none()), pause }
     }
 
-    /// Charges the attempt that has just ended, and the pause after it, to the call.
+    /// Returns the pause before the next retry, or `None` if there is no retry. Deducts the last attempt and the pause from the
+    /// call's deadline.
     fn pause_before_retry(
         &mut self,
         elapsed: Duration,

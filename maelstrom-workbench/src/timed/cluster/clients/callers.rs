@@ -36,22 +36,23 @@ const MAX_BYTES: usize = 4 << 20;
 /// Where the backend sends the outcome of a call.
 pub(crate) type Waiter = SyncSender<CallOutcome>;
 
-/// Clients with one request each.
+/// The clients of a live cluster. Each has at most one pending request.
 pub(crate) struct Callers {
     /// The clients of each node that have no request.
     idle: BTreeMap<usize, Vec<Caller>>,
-    /// By `msg_id`, which is also the order of their timeouts.
+    /// The pending requests by `msg_id`, which is also the order of their timeouts.
     pending: BTreeMap<u64, Pending>,
-    /// Only those in the history.
+    /// The operations with an idempotency key that are recorded in the history.
     keyed: KeyedOperations,
     /// The requests that have ended, for the backend to take.
     ended: Vec<(Waiter, CallOutcome)>,
     ids: BTreeMap<Address, RequestIds>,
-    /// Lower ids belong to earlier runs with the same data.
+    /// The first `msg_id` of this run. Lower ids belong to earlier runs with the same data.
     first_msg_id: u64,
     pub(crate) next_msg_id: u64,
     timeout: Duration,
-    /// The number of requests that were sent, and of those in the history. Retries of the latter do not count.
+    /// The number of requests that were sent, and the number that were recorded in the history. Retries of recorded requests do
+    /// not count.
     pub(crate) sent: u64,
     recorded: u64,
     recorded_bytes: usize,
@@ -67,7 +68,7 @@ struct Caller {
 #[derive(Default)]
 struct RequestIds {
     last: u64,
-    /// From the first request that got no reply to the last such one. A set of them would grow for ever.
+    /// The range of ids from the first request that got no reply to the last such request. A set of ids would grow without bound.
     abandoned: Option<RangeInclusive<u64>>,
 }
 
@@ -76,7 +77,7 @@ struct Pending {
     caller: Caller,
     /// The operation, if the request has begun one in the history.
     op: Option<Op>,
-    /// If it has a key, and its operation is in the history.
+    /// The identity of the call, if it has an idempotency key and its operation is in the history.
     keyed: Option<KeyedCall>,
     sent_at: Duration,
     waiter: Waiter,

@@ -54,10 +54,10 @@ pub(crate) struct Clients<'w> {
     pub(super) allows_slow_starts: bool,
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
-    /// What the links of a schedule name.
+    /// The replies to which the operations of a replayed schedule refer.
     pub(super) replies: Replies,
     pub(super) scenario: Option<ScenarioClients>,
-    /// Only a live cluster has them.
+    /// The clients for requests from outside, which only a live cluster has.
     pub(super) callers: Option<Callers>,
 }
 
@@ -175,7 +175,8 @@ impl<'w> Clients<'w> {
         end.completion
     }
 
-    /// Completes the operations of scenarios and callers that only a further attempt could have decided.
+    /// Completes the open operations with an idempotency key of scenarios and callers. Only a further attempt could have decided
+    /// their outcome.
     pub(crate) fn close_keyed_operations(&mut self, recording: &mut Recording) {
         if let Some(scenario) = &mut self.scenario {
             scenario.take_keyed().close(recording.recorder());

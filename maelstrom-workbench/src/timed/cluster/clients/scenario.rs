@@ -42,7 +42,7 @@ pub(crate) struct ScenarioClients {
     owners: BTreeMap<u64, usize>,
     /// The processes that can't begin another operation.
     busy: BTreeSet<u64>,
-    /// The types of their messages that were administration.
+    /// The types of the scenarios' requests that were not recorded in the history, because the scenarios run beside a workload.
     unrecorded: BTreeSet<String>,
     /// The replies that the backend has yet to take, each with its scenario.
     replies: Vec<(usize, Arc<str>)>,
@@ -62,7 +62,7 @@ struct PendingCall {
     awaited: Awaited,
 }
 
-/// What a reply ends.
+/// What a pending call belongs to: a plain operation, or one attempt of an operation with an idempotency key.
 #[derive(Debug)]
 enum Awaited {
     Operation { process: u64, op: Op },
@@ -97,7 +97,7 @@ impl ScenarioClients {
         self.addresses.iter().map(|address| Arc::clone(transport.network.name(*address))).collect()
     }
 
-    /// Prepares a message of a scenario to a node. It is recorded as an operation, unless it is administration.
+    /// Prepares a message of a scenario to a node. It is recorded as an operation, unless the scenario runs beside a workload.
     pub(crate) fn prepare(
         &mut self,
         client: usize,
@@ -202,7 +202,8 @@ impl ScenarioClients {
         self.pending.clear();
     }
 
-    /// Returns a warning for each operation of the workload that the scenario has performed behind its checker's back.
+    /// Returns a warning for each type of workload operation that a scenario has sent without recording it, so that the checker
+    /// can't see it.
     pub(crate) fn unrecorded_operations(
         &self,
         history: &History,
@@ -219,7 +220,8 @@ impl ScenarioClients {
         })
     }
 
-    /// Returns the index of a request's invocation. Unless an earlier attempt has recorded that, it `claim`s a process for it.
+    /// Records the invocation of a request on a process from `claim`, unless an earlier attempt with the same key has recorded
+    /// it. Returns the invocation's index, and what the reply will complete.
     fn invoke(
         &mut self,
         op: Op,

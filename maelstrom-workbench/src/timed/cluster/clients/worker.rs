@@ -112,7 +112,7 @@ impl<'w> Worker<'w> {
         )
     }
 
-    /// Numbers the next request of the current operation.
+    /// Returns the header of the current operation's next request, with a new `msg_id`.
     pub(crate) fn next_header(&mut self, schedule: &Schedule) -> RequestHeader {
         let msg_id = self.next_msg_id;
         self.next_msg_id += 1;
@@ -201,7 +201,7 @@ impl<'w> Worker<'w> {
         end
     }
 
-    /// Whether it has a call that is not over.
+    /// Whether the worker has a call with options that is still in progress or awaits a retry.
     pub(crate) fn has_call(&self) -> bool {
         self.call.is_some()
     }
@@ -229,12 +229,13 @@ impl<'w> Worker<'w> {
         self.op.as_ref().map(|op| &*op.f)
     }
 
-    /// Returns the `msg_id` of its last request, if this is its client.
+    /// Returns the `msg_id` of the worker's last request, if `client` is the worker's client.
     pub(super) fn last_msg_id(&self, client: Address) -> Option<u64> {
         (self.client == Some(client)).then(|| self.next_msg_id - 1)
     }
 
-    /// Returns the request of the operation whose invocation has this index, which no other has.
+    /// Builds the request of an operation. If the call needs an idempotency key, that is derived from the unique index of its
+    /// invocation.
     fn request(&self, op: &Op, invocation: usize) -> RequestBody {
         let request = self.workload.request(op);
         let has_key = self.call.as_ref().is_some_and(CallWithOptions::has_key);
@@ -246,7 +247,7 @@ impl<'w> Worker<'w> {
         self.session.as_ref().map_or_default(|session| session.further(op, kind))
     }
 
-    /// Returns its client, after it has got a new one if it had none.
+    /// Returns the worker's client, and opens a new one if it has none.
     fn connect(
         &mut self,
         config: &ClusterOptions,

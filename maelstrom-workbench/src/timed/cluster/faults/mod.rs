@@ -68,7 +68,7 @@ impl Faults {
         kinds
     }
 
-    /// Notes a step before it takes effect. `has_idled` says that time has passed in a main phase without a load.
+    /// Records a fault before it takes effect. `has_idled` says that time has passed in a main phase without a load.
     pub(crate) fn note(
         &mut self,
         step: &Fault,
@@ -85,7 +85,8 @@ impl Faults {
         self.effects.note(step, roster, |nodes| transport.connected_among(nodes), run, has_idled);
     }
 
-    /// Lets a drop or a delay wait for its message, or returns the copy that is to be delivered.
+    /// Applies a fault of a single message. A drop or a delay is stored until its message is sent. For a copy, returns the
+    /// message to deliver.
     pub(crate) fn aim_at_message(
         &mut self,
         fault: MessageFault,

@@ -19,7 +19,7 @@ use crate::{
 /// The number of operations that are drawn at most to get one of the type that a burst prefers.
 const MAX_DRAWS: usize = 32;
 
-/// The rest of a [`Burst`].
+/// The operations of a [`Burst`] that have not begun yet.
 pub(super) struct PendingBurst {
     times: VecDeque<Duration>,
     /// The workers of the burst's node.
@@ -129,7 +129,8 @@ impl MainPhase {
         Some((worker, op.unwrap_or_else(draw)))
     }
 
-    /// The workload's generator keeps its state, so that it still hands out each unique value only once.
+    /// Reseeds the times and contents of the operations for a branch. The workload's generator keeps its state, so that it still
+    /// hands out each unique value only once.
     fn redraw_operations(&mut self, branch: &Branch, seed: u64) {
         let Ops::Drawn(ops) = &mut self.ops else { return };
 

@@ -52,10 +52,10 @@ pub(crate) struct MainPhase {
     /// The derived load, if the test has one. It draws the operations, and leaves a share of them to the
     /// workload's generator.
     pub(super) derived: Option<Box<DerivedCalls>>,
-    /// Faults are drawn, or given by a schedule.
+    /// The generators of random faults. The faults that a schedule gives are in `faults`.
     generators: Vec<FaultGenerator>,
     faults: VecDeque<(Duration, Fault)>,
-    /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
+    /// The cached time of the next generated or scheduled fault. It is read after each event of a run, and seldom changes.
     first_fault: Option<Duration>,
     /// See [`RunRules`](crate::timed::config::RunRules).
     kills_take_turns: bool,
@@ -67,7 +67,7 @@ pub(crate) struct MainPhase {
     burst: Option<Box<PendingBurst>>,
     rate: f64,
     time_limit: Duration,
-    /// The time until which it lasts even without operations and faults.
+    /// The time until which the phase lasts even without operations and faults.
     idle_until: Duration,
 }
 
@@ -92,7 +92,7 @@ struct DrawnOps {
     due: Stream,
     content: Stream,
     next_due: Duration,
-    /// The latest time that could have been drawn for it.
+    /// The upper bound of the range from which `next_due` was drawn.
     latest: Duration,
     /// Whether an operation was due while no worker was free.
     is_late: bool,
@@ -165,7 +165,7 @@ impl MainPhase {
         self.set_all_up_since(self.recovery.since().map(|_| Duration::ZERO));
     }
 
-    /// Replaces the test's own faults by those of a search, if that has waited for the scenarios.
+    /// Notes that the scenarios have ended. If a search has waited for that, its faults replace the test's own.
     pub(crate) fn follow_scenarios(&mut self, config: &ClusterOptions, elapsed: Duration) {
         self.has_running_scenarios = false;
 
@@ -254,7 +254,7 @@ impl MainPhase {
         self.find_first_fault();
     }
 
-    /// Notes a step of the nemesis.
+    /// Updates the recovery clock when a fault begins or ends that holds messages back.
     pub(crate) fn follow(&mut self, step: &Fault, elapsed: Duration) {
         match step {
             Fault::StartHold { .. } => self.recovery.hold_begins(elapsed),
@@ -264,12 +264,12 @@ impl MainPhase {
         self.find_first_fault();
     }
 
-    /// Returns when its schedule ends a kind of fault next, also if that is after the time limit.
+    /// Returns the next time at which the schedule ends this kind of fault, even if that is after the time limit.
     pub(crate) fn scheduled_end(&self, kind: FaultKind) -> Option<Duration> {
         self.faults.iter().find(|(_, step)| *step == Fault::End(kind)).map(|(time, _)| *time)
     }
 
-    /// Draws everything after a time from another seed, also the times for which operations and faults wait.
+    /// Switches to another seed for everything after a time, including the due times of pending operations and faults.
     pub(crate) fn redraw(&mut self, elapsed: Duration, seed: u64) {
         if let Ops::Drawn(ops) = &mut self.ops {
             ops.due.redraw(seed);

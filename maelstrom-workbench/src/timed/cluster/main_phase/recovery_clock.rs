@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-/// Times count from the beginning of the main phase.
+/// Measures how long the cluster has had to recover since a node was down. Times count from the beginning of the main phase.
 ///
 /// A test may rely on its nodes being connected while they recover. Then the holds that a search adds stop this clock.
 pub(crate) struct RecoveryClock {
     /// The time since which all nodes are up; `None` while one is not.
     all_up_since: Option<Duration>,
-    /// How much time without holds a recovery takes, if holds stop the clock.
+    /// The time that a recovery needs without any messages being held back, if holding them back stops the clock.
     calm_recovery: Option<Duration>,
     held_since: Option<Duration>,
 }

@@ -11,7 +11,7 @@ pub(crate) struct FreeWorkers {
     /// The workers whose nodes have no clients now, because of their role or because they are no members.
     idle: BTreeSet<usize>,
     count: usize,
-    /// Counts operations and steps of the nemesis.
+    /// The round-robin position, which advances with each operation and each step of the nemesis.
     pub(super) cursor: usize,
 }
 

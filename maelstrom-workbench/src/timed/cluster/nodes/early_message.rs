@@ -22,7 +22,7 @@ pub(crate) struct EarlyMessage {
 }
 
 impl EarlyMessage {
-    /// Says why Maelstrom would end the test.
+    /// Returns the message that explains why Maelstrom would end the test at this early message.
     pub(crate) fn refusal(&self, names: &[String]) -> String {
         let kind = self.shown_type();
         let from = &names[self.src];

@@ -31,8 +31,8 @@ pub(crate) struct Nodes {
     start_times: VecDeque<(Duration, usize)>,
     /// The nodes that have answered their last `init`, and were not killed since.
     pub(crate) up: BTreeSet<usize>,
-    /// The nodes that have received nothing since, with the time until which the runtime delays their messages. They are
-    /// noted only if nodes have to fall silent.
+    /// The nodes that have received no message since their `init`, each with the time until which the runtime delays its outgoing
+    /// messages. They are tracked only if nodes have to fall silent.
     delaying: BTreeMap<usize, Duration>,
     paused: Vec<usize>,
     pub(super) ever_paused: BTreeSet<usize>,

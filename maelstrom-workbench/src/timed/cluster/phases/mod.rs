@@ -64,7 +64,7 @@ pub(crate) enum Phase {
 pub(crate) struct Phases {
     pub(super) current: Phase,
     pub(super) late_ends: LateEnds,
-    /// The watch of the recovery, from its beginning, if nodes have to fall silent.
+    /// The monitor of the traffic during the recovery, which exists only if nodes have to fall silent.
     traffic_watch: Option<TrafficWatch>,
     pub(super) final_jumps_made: usize,
 }
@@ -273,7 +273,8 @@ impl Phases {
         hollow.chain(watch.warning().map(Diagnostic::remark)).collect()
     }
 
-    /// Records the end of the main phase, and gives it to the schedule if a replay would leave that phase earlier without.
+    /// Records the end of the main phase. Also extends the schedule to that time, if a replay would otherwise leave the phase
+    /// earlier.
     fn record_end(
         &self,
         elapsed: Duration,

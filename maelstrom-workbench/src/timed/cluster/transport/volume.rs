@@ -7,12 +7,12 @@ use crate::{Value, base::random::hash, harness::network::Address};
 /// The limit of the replies to clients, and that of the values in services, in bytes.
 pub(crate) const MAX_KEPT_BYTES: u64 = 512 << 20;
 
-/// Sizes are those of the messages.
+/// The total sizes of the replies in the history and of the values in services, measured as the sizes of their messages.
 #[derive(Debug, Default)]
 pub(crate) struct Volume {
     replies: u64,
     stored: u64,
-    /// The size of the last value, by service and the hash of its key. It is never iterated.
+    /// The size of the last value, by service and the hash of its key. The map is never iterated, so its order does not matter.
     values: HashMap<(Address, u64), u64>,
 }
 

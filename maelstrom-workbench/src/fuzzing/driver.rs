@@ -33,29 +33,32 @@ use crate::{
 };
 
 const CLIENT: &str = "c1";
-/// No call has this number.
+/// The `msg_id` of the `init` request. No call has this number.
 const ID_OF_INIT: u64 = u64::MAX >> 12;
-/// A timer may set itself again without a pause, and a node may keep sending to itself. They continue in the next step.
+/// The maximum number of due timers and messages to itself that a node handles in one step. A timer may set itself again without
+/// a pause, and a node may keep sending to itself. The rest continue in the next step.
 const MAX_TURNS_PER_STEP: usize = 100;
-/// The time for which a start may wait, as for a timer.
+/// The maximum simulated time that a node may take to answer `init`. Its start may wait for a timer, for example.
 const MAX_START_TIME: Duration = Duration::from_secs(10);
-/// A timer that catches up may write a hundred entries in one step.
+/// The number of writes in a step that count as one unit of cost. A timer that catches up may write a hundred entries in one
+/// step.
 const WRITES_PER_COST: usize = 10;
-/// A step with any number of writes still has to fit into a call sequence of a golden file.
+/// The maximum cost of one step's writes, so that a step with any number of writes still fits into a call sequence of a golden
+/// file.
 const MAX_COST_OF_WRITES: usize = 20;
 /// The number of request bytes that cost as much as one step with writes.
 const BYTES_PER_COST: usize = 200;
 
-/// The node of a test, and what the test allows.
+/// The node that is fuzzed, with the assumptions, faults and concurrency that its test allows.
 pub(crate) struct Subject<'t> {
     pub(crate) load: Arc<DerivedLoad>,
     pub(crate) name: &'t str,
-    /// Starts it as a run with this seed would.
+    /// Starts the node as a simulated run with the given seed would.
     pub(crate) start: &'t dyn Fn(NodeStart, u64) -> Box<dyn SimulatedNode>,
     pub(crate) assumptions: Vec<Property>,
     pub(crate) has_restarts: bool,
     pub(crate) has_jumps: bool,
-    /// No more calls than this are open at once.
+    /// The maximum number of calls that are open at once.
     pub(crate) clients: usize,
     /// The events of durable timers that have succeeded so far.
     pub(crate) timers: RefCell<TimerFindings>,
@@ -77,7 +80,8 @@ pub(super) struct Driver<'s> {
     seed: u64,
     pub(super) machine: Machine,
     incarnation: Option<Incarnation>,
-    /// The replies that links follow. Without them a link has the value with which it was drawn.
+    /// The replies so far, from which links (arguments that refer to an earlier reply) take their values. Without its reply, a
+    /// link keeps the value with which it was generated.
     pub(super) replies: Replies,
     output: Output,
 }
@@ -91,14 +95,14 @@ struct Incarnation {
     running_at_start: Duration,
     is_up: bool,
     open: BTreeMap<u64, Rc<Call>>,
-    /// The messages that it has sent to itself.
+    /// The messages that the node has sent to itself.
     inbox: VecDeque<Arc<str>>,
 }
 
 /// The effects of a step.
 #[derive(Default)]
 pub(super) struct Effects {
-    /// The fields of its request as they were sent.
+    /// The fields of the step's request, as they were sent.
     pub(super) request: Value,
     /// The replies that the node has sent in this step, which may answer earlier calls.
     pub(super) replies: Vec<Reply>,
@@ -115,7 +119,7 @@ pub(super) struct Reply {
     pub(super) result: Result<Value, Value>,
 }
 
-/// Why a sequence can't go on.
+/// Why a call sequence can't continue.
 pub(crate) enum Stop {
     Failure {
         kind: DiagnosticKind,
@@ -139,7 +143,7 @@ impl Effects {
 }
 
 impl<'s> Driver<'s> {
-    /// The first step has to be a start.
+    /// Creates a driver whose node is not running. The first step has to be `Step::Start`.
     pub(super) fn stopped(subject: &'s Subject<'s>, seed: u64, machine: Machine) -> Self {
         Self {
             subject,
@@ -242,7 +246,7 @@ impl<'s> Driver<'s> {
         effects.has_call_written = !effects.writes.is_empty();
     }
 
-    /// Runs what is due at the end of this time.
+    /// Advances the clock by `time`, and then runs the timers that are due and the node's messages to itself.
     fn let_pass(&mut self, time: Duration, effects: &mut Effects) {
         self.incarnation().now += time;
         self.machine.elapsed += time;
@@ -283,7 +287,8 @@ impl<'s> Driver<'s> {
         }
     }
 
-    /// As in a run, the assumptions see nothing before the end of the first start.
+    /// Evaluates the test's assumptions, and stops the sequence if one does not hold. As in a simulated run, they are not
+    /// evaluated before the node's first start has ended.
     fn check_assumptions(&mut self, effects: &mut Effects) {
         let Self { subject, machine, incarnation, .. } = self;
 

@@ -19,7 +19,8 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Feature {
     pub(super) hash: u64,
-    /// Whether it probably stands for a branch of its own. The others are combinations and sizes, of which there are many more.
+    /// Whether the feature probably stands for a separate branch of a handler. The other features are combinations and sizes, of
+    /// which there are many more.
     pub(super) is_basic: bool,
 }
 
@@ -27,7 +28,8 @@ pub(super) struct Feature {
 #[derive(Clone, Default)]
 pub(super) struct Observer {
     vocabulary: Vocabulary,
-    /// The maps that have lost an entry. What a removal leaves behind shows at the next insertion.
+    /// The hashed names of the stored maps from which an entry has been removed. A later insertion into such a map is a feature,
+    /// since it reveals any state that the removal left behind.
     with_removal: BTreeSet<u64>,
 }
 
@@ -123,7 +125,8 @@ impl Found<'_> {
         }
     }
 
-    /// The words of an error's text distinguish errors with the same code.
+    /// Adds a feature for an error reply, from its code, the words of its text and the form of its detail. The words distinguish
+    /// errors with the same code.
     fn add_error(&mut self, place: u64, error: &Value) {
         let code = error.get("code").and_then(Value::as_i64).unwrap_or_default();
         let text = error.get("text").and_then(Value::as_str).unwrap_or_default();
@@ -188,13 +191,14 @@ impl Found<'_> {
         }
     }
 
-    /// The entries of a map share one place.
+    /// Returns the hash of the path to the field `key` within the value at `outer`. Keys that are not in the vocabulary, such as
+    /// those of a map's entries, all get the same hash.
     fn place_of(&self, outer: u64, key: &str) -> u64 {
         mix([outer, self.vocabulary.word(key).unwrap_or_default()])
     }
 }
 
-/// Returns a number that is not negative, or the length of a list.
+/// Returns the value of a non-negative integer, or the length of a list.
 fn size(value: &Value) -> Option<u64> {
     match value {
         Value::List(items) => Some(items.len() as u64),

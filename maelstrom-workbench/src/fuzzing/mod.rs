@@ -44,22 +44,22 @@ use crate::{
     },
 };
 
-/// These three bound the memory. The cost of a sequence is the number of its steps that write, and more for
-/// long requests.
+/// The maximum number of features that are kept per handler. This and the next two limits bound the fuzzer's memory. The cost of
+/// a sequence is the number of its steps that write, and more for long requests.
 const MAX_FEATURES_PER_CAUSE: usize = 300;
 const MAX_STEPS: usize = 600;
 const MAX_COST: usize = 100;
 
-/// The numbers of steps from an empty disk, and from a checkpoint.
+/// The number of steps of a random walk from an empty disk. A walk from a checkpoint has one of the lengths in `WALKS`.
 const FRESH_WALK: u64 = 60;
 const WALKS: [u64; 4] = [4, 8, 16, 32];
 /// On average, one in this many walks begins with an empty disk.
 const WALKS_PER_FRESH_WALK: u64 = 25;
-/// A walk draws one of each of these.
+/// The average numbers of steps between two waits. Each random walk picks one of these, and one of `LONGEST_WAITS_S`.
 const STEPS_PER_WAIT: [u64; 4] = [u64::MAX, 48, 16, 6];
 const LONGEST_WAITS_S: [u64; 4] = [100, 10_000, 1_000_000, 100_000_000];
 const STEPS_PER_RESTART: u64 = 60;
-/// No wait is longer, and none begins after 50 years, so that a Unix time still fits a `u32`.
+/// The maximum length of a wait. Also, no wait begins after 50 years (`LAST_WAIT`), so that a Unix time still fits a `u32`.
 const LONGEST_WAIT: Duration = Duration::from_secs(3 * 365 * 86_400);
 const LAST_WAIT: Duration = Duration::from_secs(50 * 365 * 86_400);
 
@@ -67,23 +67,23 @@ pub(crate) struct Fuzzer<'s> {
     subject: &'s Subject<'s>,
     seed: u64,
     random: Stream,
-    /// By the handler that was called. Waits and restarts have a group each.
+    /// The known features, grouped by the handler that was called. Waits and restarts have a group each.
     groups: BTreeMap<u64, BTreeMap<u64, Entry>>,
     steps: u64,
     pub(crate) early_ends: EarlyEnds,
 }
 
-/// Why a search has ended before its last step.
+/// Why fuzzing has ended before its last step.
 pub(crate) enum Interruption {
     Failure(FailingSequence),
     /// The node has sent a message to this service, which only a simulated run has.
     Message(String),
 }
 
-/// What is known of a feature.
+/// A feature in the fuzzer's corpus, with its statistics and the cheapest checkpoint that reaches it.
 struct Entry {
     feature: Feature,
-    /// Whether its step has written anything. Otherwise the state after it is nothing new.
+    /// Whether the step with this feature wrote anything. If not, the state after it is nothing new.
     has_written: bool,
     hits: u32,
     walks: u32,
@@ -106,7 +106,8 @@ impl<'s> Fuzzer<'s> {
         Self { subject, seed, random, groups: BTreeMap::new(), steps: 0, early_ends: EarlyEnds::default() }
     }
 
-    /// Makes about this many steps, unless it `is_late` before, and adds what handlers have done to the outcomes.
+    /// Fuzzes until about `steps` steps are made or `is_late` returns true, and adds the handlers' successes and writes to
+    /// `outcomes`.
     pub(crate) fn run(
         &mut self,
         steps: u64,
@@ -173,7 +174,8 @@ impl<'s> Fuzzer<'s> {
         self.subject.has_jumps && driver.machine.elapsed < LAST_WAIT
     }
 
-    /// Half of the waits end just after the next timer, so that later timers are still pending.
+    /// Returns a random length for a wait. Half of the waits end just after the next timer, so that later timers are still
+    /// pending.
     fn draw_wait(&mut self, driver: &Driver<'_>, longest_s: u64) -> Duration {
         let seconds = match driver.time_to_next_timer() {
             Some(time) if time < LONGEST_WAIT && self.random.coin() => time.as_secs(),
@@ -182,7 +184,7 @@ impl<'s> Fuzzer<'s> {
         Duration::from_secs(seconds + 1)
     }
 
-    /// Breaks if an assumption ends the sequence.
+    /// Performs one step, and records its outcomes and features. Returns `Break` if a violated assumption ends the sequence.
     fn perform(
         &mut self,
         step: Step,
@@ -238,7 +240,8 @@ impl<'s> Fuzzer<'s> {
         }
     }
 
-    /// Counts the features of a step, and makes it the checkpoint of each that has no cheaper one.
+    /// Counts a hit for each feature of a step, and stores the state after the step as the checkpoint of each feature that has no
+    /// cheaper one.
     fn keep(
         &mut self,
         step: &Step,
@@ -269,7 +272,8 @@ impl<'s> Fuzzer<'s> {
         }
     }
 
-    /// A handler with many features gets only a somewhat larger share for them.
+    /// Picks a random checkpoint from which to continue, by the weights of the features. A handler with many features gets only a
+    /// somewhat larger share.
     fn choose_checkpoint(&mut self) -> Option<Rc<Checkpoint>> {
         let total = |group: &BTreeMap<u64, Entry>| group.values().map(Entry::weight).sum::<f64>().sqrt();
         let totals: Vec<f64> = self.groups.values().map(total).collect();
@@ -283,7 +287,8 @@ impl<'s> Fuzzer<'s> {
 }
 
 impl Entry {
-    /// Prefers a feature that is rare, and from which few walks have begun.
+    /// Returns the weight with which this feature's checkpoint is picked. It is higher for a rare feature, and for one from which
+    /// few walks have begun.
     fn weight(&self) -> f64 {
         let kind = if self.feature.is_basic { 3.0 } else { 1.0 } * if self.has_written { 1.0 } else { 0.1 };
         let cost = u32::try_from(self.cheapest.cost.max(10)).unwrap_or(u32::MAX);

@@ -37,7 +37,7 @@ pub(crate) struct FailingSequence {
 }
 
 impl Step {
-    /// Returns the same hash for all calls of a handler.
+    /// Returns a hash that identifies the kind of step: a start, a wait, or a call of a particular handler.
     pub(super) fn cause(&self) -> u64 {
         match self {
             Self::Start => 0,
@@ -83,7 +83,7 @@ pub(super) fn replay(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Ef
     all
 }
 
-/// Removes steps for as long as the rest `is_enough`. The first and the last stay.
+/// Removes steps for as long as `is_enough` accepts the remaining ones. The first and the last step always stay.
 pub(super) fn shrink(
     subject: &Subject<'_>,
     seed: u64,

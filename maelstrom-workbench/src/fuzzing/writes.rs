@@ -9,7 +9,7 @@ use crate::Value;
 
 /// The change of a stored value, or of one entry of a stored map.
 pub(super) struct Write {
-    /// The stored name, after those of its parts: `ledger.accounts`.
+    /// The name of the stored field, prefixed with the names of the parts that contain it: `ledger.accounts`.
     pub(super) field: String,
     pub(super) key: Option<Value>,
     pub(super) old: Option<Value>,
@@ -18,7 +18,7 @@ pub(super) struct Write {
     pub(super) due_in: Option<Duration>,
 }
 
-/// The present by the two clocks of durable timers.
+/// The current time on the two clocks that durable timers use.
 #[derive(Clone, Copy)]
 pub(super) struct Clocks {
     pub(super) running: Duration,
@@ -37,7 +37,8 @@ pub(super) fn running_time(disk: &Snapshot) -> Duration {
     Duration::from_nanos(nanos.unwrap_or_default())
 }
 
-/// Adds the records of a batch that the disk does not have yet. Several writes of one value become one.
+/// Adds the records of a batch to `writes`. The batch must not have been applied to `disk` yet. Several writes of one value are
+/// merged.
 pub(super) fn add(batch: &Batch, disk: &Snapshot, clocks: Clocks, writes: &mut Vec<Write>) {
     for record in batch.records() {
         let (part, record) = match record {
@@ -97,7 +98,7 @@ fn read(record: &Record, stored: &Snapshot) -> Option<Write> {
     Some(Write { field, key, old: stored.get(place).map(parse), new, due_in: None })
 }
 
-/// Returns whether a stored deadline is by the Unix time, and its time.
+/// Parses a stored timer deadline. Returns whether it uses the Unix clock, and its time.
 fn deadline(value: &Value) -> Option<(bool, Duration)> {
     let [clock, nanos] = value.as_list()? else { return None };
     let time = Duration::from_nanos(nanos.as_integer()?.as_i128()?.try_into().ok()?);

@@ -8,7 +8,7 @@ use crate::{
     model_check::trace::{Outcome, Settings, WarmUp},
 };
 
-/// The number of kinds of changes.
+/// The number of kinds of [`NodeChange`].
 pub(super) const CHANGES: usize = NodeChange::ALL.len();
 
 /// The bounds of a model check. By default, messages are delivered in every order, and a trace can have one of each fault
@@ -28,11 +28,12 @@ pub struct Bounds {
     /// Whether a message from a node to itself can be lost.
     pub(super) has_local_losses: bool,
     pub(super) duplicates: u8,
-    /// For each [`NodeChange`], if it was set.
+    /// The bound for each [`NodeChange`], if it was set.
     pub(super) changes: [Option<u8>; CHANGES],
     pub(super) faults_at: Option<&'static str>,
     pub(super) faults: FaultBounds,
-    /// Whether changes keep the rules of [`Roster::candidates`](crate::layout::Roster::candidates).
+    /// Whether upgrades and other node changes must follow the rules of
+    /// [`Roster::candidates`](crate::layout::Roster::candidates).
     pub(super) has_careful_operator: bool,
     pub(super) outcomes: u16,
     /// The length of the warm-up.
@@ -41,16 +42,16 @@ pub struct Bounds {
     pub(super) concurrency: usize,
     pub(super) clients: ClientPlacement,
     pub(super) has_synchronized_clocks: bool,
-    /// Whether a search with free clocks is followed by one with one clock, if a node has read its clock.
+    /// Whether a search with independent clocks is followed by a search with synchronized clocks, if a node has read its clock.
     pub(super) adds_one_clock: bool,
     /// Whether a node may use the id of an answered request again, so that more states are equal.
     pub(super) may_reuse_ids: bool,
     pub(super) has_reductions: bool,
-    /// Whether the search looks for all the ends of traces at which a client still waits.
+    /// Whether the search looks for all deadlocks: ends of traces at which a client still waits.
     pub(super) seeks_deadlocks: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
-    /// The limit that the user has set.
+    /// The time limit of the search, if the user has set one.
     pub(super) time: Option<Duration>,
 }
 
@@ -58,11 +59,12 @@ pub struct Bounds {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FaultBounds {
     Unset,
-    /// The user has set one.
+    /// The user has set the bound of at least one fault.
     Named,
     /// The bounds are derived from the faults that the test declares, which also determine their targets.
     Declared {
-        /// Whether a kill, a lost disk or a leave has no other change of a node beside it, since a trace has no time to recover.
+        /// Whether a kill, a lost disk or a leave excludes any other node change in the same trace, since a trace has no time to
+        /// recover.
         has_single_outage: bool,
     },
 }
@@ -82,7 +84,7 @@ pub fn like_stateright(bounds: Bounds) -> Bounds {
     Bounds { seeks_deadlocks: false, ..bounds.without_reductions() }
 }
 
-/// Leaves out the second search with one clock, for a comparison with an oracle that has only free clocks.
+/// Skips the second search with synchronized clocks, for a comparison with an oracle whose nodes have only independent clocks.
 pub fn with_only_free_clocks(bounds: Bounds) -> Bounds {
     Bounds { adds_one_clock: false, ..bounds }
 }
@@ -117,7 +119,7 @@ impl Default for Bounds {
 }
 
 impl Bounds {
-    /// The greatest bound is never used up.
+    /// The value of a bound that is never used up.
     pub(super) const UNLIMITED: u8 = u8::MAX;
 
     pub(super) const MAX_CONCURRENCY: usize = 7;
@@ -147,12 +149,14 @@ impl Bounds {
         Self { clients, has_synchronized_clocks, ..Self::default().without_limits() }
     }
 
-    /// Whether each request of a node has another id. A duplicate can bring a second reply to an old one.
+    /// Whether nodes must never reuse a request id. That is needed with duplicates, which can cause a second reply to an old
+    /// request.
     pub(crate) fn has_unique_ids(self) -> bool {
         self.duplicates > 0 || !self.may_reuse_ids
     }
 
-    /// Returns how often a change can happen. A test that declares versions or spare nodes is about them.
+    /// Returns how often a node change can happen in a trace. Upgrades and joins default to 1, since a test that declares
+    /// versions or spare nodes is meant to test them.
     pub(super) fn of_change(self, change: NodeChange) -> u8 {
         let default = matches!(change, NodeChange::Upgrade | NodeChange::Join).into();
         self.changes[change as usize].unwrap_or(default)
@@ -178,8 +182,8 @@ impl Bounds {
         self
     }
 
-    /// Allows one of each of these faults, unless a bound of a fault is set. A search does not run the administration that a test
-    /// has for its changes of nodes.
+    /// Allows one of each declared fault, unless the user has set the bound of any fault. Node changes are not added if the test
+    /// has an administration script for them, since a search does not run that script.
     pub(crate) fn with_declared_faults(
         mut self,
         faults: &[Nemesis],

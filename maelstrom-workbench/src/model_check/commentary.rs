@@ -16,7 +16,7 @@ use crate::harness::{
     record::{RECOVERY_BEGINS, ToldTraceStep},
 };
 
-/// The number of the last calls of a setup that are listed.
+/// The maximum number of a setup's calls that are listed. The last ones are shown.
 const MAX_TOLD_CALLS: usize = 8;
 
 /// The explanatory lines of a counterexample, which are collected while its trace is recorded.
@@ -27,16 +27,16 @@ pub(super) struct Commentary {
     pub(super) effects: Vec<Vec<String>>,
     /// The beginning of a recovery that has failed, and the steps that matter in it.
     pub(super) recovery: Vec<String>,
-    /// All that with the steps and their times, for the story on the page.
+    /// All steps and explanatory lines with their times, for the story in the HTML report.
     pub(super) told: Vec<ToldTraceStep>,
-    /// The status of each node, as far as the reader knows.
+    /// The last status of each node that the commentary has mentioned.
     statuses: BTreeMap<String, String>,
-    /// The number of the recording's changes of status that are accounted for.
+    /// The number of the recording's status changes that have been processed.
     seen_changes: usize,
 }
 
 impl Commentary {
-    /// Takes a recording that has no steps yet.
+    /// Creates the commentary for a recording that has no steps yet.
     pub(super) fn new(space: &StateSpace, recording: &TraceRecording) -> Self {
         let mut commentary = Self {
             start: describe_setup(space),
@@ -105,7 +105,7 @@ impl Commentary {
         self.told.push(ToldTraceStep { time, node, text });
     }
 
-    /// Describes the statuses that are new to the reader, if there are any.
+    /// Describes the node statuses that have changed since they were last mentioned, if there are any.
     fn tell_statuses(&mut self, recording: &TraceRecording) -> Option<String> {
         let changes = &recording.statuses()[self.seen_changes..];
         self.seen_changes += changes.len();

@@ -21,7 +21,7 @@ use crate::{
 const CAUSES: &str =
     "Usual causes are the order of a `HashMap`, the system's clock, and other random generators";
 
-/// A size at which the search gives up. It is never a witness, since a right node may exceed it.
+/// A size limit at which the search gives up. Reaching one is never a counterexample, since a correct node may exceed it.
 #[derive(Clone, Debug)]
 pub(crate) enum SearchLimit {
     InFlight {
@@ -98,12 +98,12 @@ pub(super) fn never_served(f: &str, error: &str) -> Diagnostic {
     Diagnostic::new(Kind::NeverServed, text)
 }
 
-/// Takes the description of the assumptions that have ended the traces.
+/// Reports that violated assumptions have ended all traces. `ended` describes those assumptions.
 pub(super) fn ended_early(ended: &str) -> Diagnostic {
     Diagnostic::new(Kind::EndedEarly, format!("{ended}, and no trace was left to judge"))
 }
 
-/// Takes the error with which the scenario has given up in some trace, if it has.
+/// Reports that a client's scenario ends in no trace. `error` is the error with which it gave up in some trace, if any.
 pub(super) fn unfinished_scenario(client: &str, error: Option<&str>) -> Diagnostic {
     let cause = error.map_or("it waits for a reply".to_owned(), |error| {
         format!("an error stops it {error}. Does it need `timers` or a warm-up (`after`)?")
@@ -120,7 +120,8 @@ pub(super) fn missing_evidence(mut reason: String, trace: Option<&Trace>) -> Dia
     Diagnostic::new(Kind::MissingEvidence, reason)
 }
 
-/// Takes the description of the impossible step, and the steps that are possible in its place.
+/// Reports that a step of a trace can't be taken. `step` describes it, and `possible` lists the steps that could be taken
+/// instead.
 pub(super) fn impossible_step(step: &str, possible: &[TraceEvent]) -> Diagnostic {
     let possible: Vec<String> = possible.iter().map(|step| format!("\n    {step}")).collect();
     Diagnostic::new(Kind::ImpossibleStep, format!("{step}\n  these are:{}", possible.concat()))

@@ -31,7 +31,7 @@ struct Example {
     body: Value,
 }
 
-/// The new value for each one that was replaced.
+/// Maps each value that was replaced in an example to its new value.
 type Edits<'v> = BTreeMap<&'v Value, &'v Value>;
 
 impl Examples {
@@ -43,7 +43,7 @@ impl Examples {
         Self(last.into_iter().chain(generated).map(example).collect())
     }
 
-    /// Returns one request of each type as JSON, by that type.
+    /// Returns one example request of each type as JSON, keyed by the type.
     pub(super) fn by_type(&self) -> BTreeMap<String, String> {
         let entry = |example: &Example| {
             (type_of(&example.body).unwrap_or_default().to_owned(), example.invocation.request.to_string())

@@ -29,7 +29,7 @@ ids! {
     MessageId,
     /// The `init` of a node that joins.
     InitId,
-    /// Which nodes are members and in which version, and the budget for changes of that.
+    /// The nodes' membership and versions, with the remaining budget for changing them.
     RosterId,
     /// The messages and calls that are for a node which has stopped since they were sent.
     StrandedId,
@@ -39,9 +39,9 @@ ids! {
     ViewId,
     /// What all clients have done and seen.
     HistoryId,
-    /// What properties remember, and have found.
+    /// The memory of the test's properties, and their findings so far.
     PastId,
-    /// The messages that timers have to wait for.
+    /// The in-flight messages that timers have to wait for when delays are bounded.
     DelaysId,
     /// A state of the cluster, in the order in which the search found them.
     StateId,

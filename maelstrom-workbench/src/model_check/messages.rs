@@ -39,7 +39,8 @@ pub(crate) struct Message {
     /// The workload's operation that this request invokes. A call in the node's own types has none.
     pub(super) op: Option<Box<Op>>,
     pub(super) role: Role,
-    /// If it is a client's request with a key, and no read: the first in the table that has the same key and request.
+    /// For a client's request that has an idempotency key and is not a read: the first message in the table with the same key and
+    /// request.
     pub(super) first_attempt: Option<MessageId>,
     label: OnceCell<Box<Label>>,
     sort_key: OnceCell<Box<str>>,
@@ -93,13 +94,13 @@ pub(super) struct Sender {
 pub(crate) struct Messages {
     endpoints: Vec<Endpoint>,
     all: Vec<Message>,
-    /// A line has several ids if different operations have the same request.
+    /// The ids of the messages with each text. A text has several ids if different operations have the same request.
     by_line: FastMap<Arc<str>, Vec<MessageId>>,
     /// The [timeout](Self::timeout) of each request.
     timeouts: FastMap<MessageId, MessageId>,
     first_attempts: BTreeMap<KeyedCall, MessageId>,
     reads: Reads,
-    /// Handshakes take no steps, so these are never in flight.
+    /// The `init` requests of the nodes that join. Handshakes take no steps, so these are never in flight.
     inits: Vec<Arc<str>>,
 }
 
@@ -127,7 +128,7 @@ impl Messages {
         &self.all[id.index()]
     }
 
-    /// Returns the request that stands for all attempts of this one's operation.
+    /// Returns the first attempt of a request's operation, which represents all of its attempts.
     pub(super) fn operation_of(&self, request: MessageId) -> MessageId {
         self.get(request).first_attempt.unwrap_or(request)
     }
@@ -274,12 +275,12 @@ impl Message {
         body_of(&self.line).expect("it was parsed before")
     }
 
-    /// Whether a client sends it, and waits for a reply.
+    /// Whether the message is a client's request that expects a reply.
     pub(super) fn is_call(&self) -> bool {
         self.src.is_client() && self.msg_id.is_some()
     }
 
-    /// Returns what it shares with its other attempts, if they are one operation.
+    /// Returns the idempotency key and the request that this message shares with its retries, if they count as one operation.
     pub(super) fn keyed(&self) -> Option<KeyedCall> {
         self.first_attempt.and_then(|_| self.key_and_request())
     }
@@ -290,7 +291,7 @@ impl Message {
         may_have_key.then(|| KeyedCall::of(&self.body())).flatten()
     }
 
-    /// Returns the line of a client's request for a model, which must not keep keys.
+    /// Returns the text of a client's request without its idempotency key, for a model, which must not store keys.
     pub(super) fn line_without_key(&self) -> Cow<'_, str> {
         match self.key_and_request().and_then(|_| without_key(&self.line)) {
             Some(message) => serde_json::to_string(&message).expect("it was read from JSON").into(),
@@ -298,7 +299,7 @@ impl Message {
         }
     }
 
-    /// Returns what a history calls this request, with or without a key.
+    /// Returns the name of this request's operation in a history, which is the same with or without an idempotency key.
     pub(super) fn function(&self) -> &str {
         let kind = &self.label().kind;
         keyed_type(kind).unwrap_or(kind)
@@ -324,7 +325,7 @@ impl Message {
         })
     }
 
-    /// Whether a trace means this message. It may leave out the variants after the type.
+    /// Whether a label that is `written` in a trace refers to this message. The label may leave out the variants after the type.
     pub(super) fn has_label(&self, written: &Label) -> bool {
         let label = self.label();
         let may_be_shortened = label.kind.starts_with(&written.kind) && label.fields == written.fields;

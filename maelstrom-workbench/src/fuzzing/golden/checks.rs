@@ -36,7 +36,7 @@ const MAX_EXAMPLES: usize = 3;
 
 pub(super) struct Read<'h> {
     pub(super) handler: &'h Handler,
-    /// The fields of some calls that have succeeded in the search.
+    /// The arguments of some calls of this handler that succeeded during fuzzing.
     examples: Vec<Value>,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Probe {
     pub(super) essential: BTreeSet<u64>,
     /// The checks which only show in which kind of state the read was called.
     pub(super) optional: BTreeSet<u64>,
-    /// The parameters for which another value succeeds too, with another reply.
+    /// The parameters that affect the reply: with another value the call succeeds too, but with a different reply.
     pub(super) deciding: BTreeSet<String>,
 }
 
@@ -87,7 +87,7 @@ pub(super) fn reads_of<'s>(
 }
 
 impl Read<'_> {
-    /// Tries the read after these steps.
+    /// Calls this read handler with various arguments after `steps`, and returns the calls with their replies and checks.
     pub(super) fn probes(
         &self,
         subject: &Subject<'_>,
@@ -176,7 +176,7 @@ impl Read<'_> {
     }
 }
 
-/// Gives checks to the calls that differ in one argument and in their replies.
+/// Adds an essential check to both probes of each pair that differ in exactly one argument and have different replies.
 fn add_contrasts(place: u64, probes: &mut [Probe]) {
     for (one, other) in (0..probes.len()).flat_map(|one| (0..one).flat_map(move |it| [(one, it), (it, one)]))
     {
@@ -201,7 +201,7 @@ fn add_contrasts(place: u64, probes: &mut [Probe]) {
     }
 }
 
-/// Tells roughly how a reply differs from another: whether each is an error, and which has more content.
+/// Returns a hash of roughly how two probes' replies differ: whether each is an error, and which has more content.
 fn relation(own: &Probe, other: &Probe) -> u64 {
     let order = content_of(own).cmp(&content_of(other));
     mix([
@@ -233,7 +233,8 @@ fn cause_of(step: &Step) -> u64 {
     if let Step::Call(call) = step { hash(call.kind.as_bytes()) } else { 0 }
 }
 
-/// Returns a hash of what a step has written, and of the places in which it has the arguments of a read.
+/// Returns a hash of the fields that a step has written, and of the paths at which the written data contains a read's
+/// `arguments`.
 fn overlap(arguments: &Value, effects: &Effects) -> u64 {
     let mut places = BTreeSet::new();
 

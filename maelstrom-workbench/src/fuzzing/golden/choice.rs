@@ -36,13 +36,14 @@ use crate::{
 /// The seed with which call sequences are replayed. It differs from the fuzzer's seed, under which a link to
 /// a removed reply would still have the right value.
 pub(super) const SEED: u64 = 1 << 62;
-/// The second group has to confirm which values are random.
+/// Two groups of seeds with which a sequence is rendered. The second group has to confirm which values are random.
 const SEEDS_OF_LINES: [Range<u64>; 2] = [0..12, 12..24];
 const SEEDS_OF_LINKS: Range<u64> = 0..8;
 /// The maximum cost of a sequence. Nobody would review a longer one.
 const MAX_COST: usize = 25;
 const MAX_JOINED_STEPS: usize = 14;
-/// The first shows a rate by the minute or the hour, and the second a rate by the day or the month.
+/// The waits that are tried before a call, in seconds. The first reveals a value that changes by the minute or the hour, and the
+/// second a value that changes by the day or the month.
 const WAITS_BEFORE_CALL_S: [u64; 2] = [3 * 3_600, 40 * 86_400];
 
 #[derive(Clone, Copy)]
@@ -119,7 +120,7 @@ pub(super) fn choose(
     all
 }
 
-/// Returns the shortest beginning of a sequence that ends with a handler's success, if possible with one that
+/// Returns the shortest prefix of any sequence that ends with a successful call of the handler `kind`. Prefers a call that
 /// writes.
 fn shortest_success<'s>(subject: &Subject<'_>, all: &'s [CallSequence], kind: &str) -> Option<&'s [Step]> {
     let mut successes = Vec::new();
@@ -195,7 +196,7 @@ fn features(subject: &Subject<'_>, seed: u64, steps: &[Step]) -> Vec<Vec<Feature
     all.map(|features| features.into_iter().filter(|feature| feature.is_basic).collect()).collect()
 }
 
-/// Returns the shortest part of a sequence that still ends with a feature, with round waits.
+/// Shrinks a sequence to the fewest steps whose last one still has `feature`, and rounds the lengths of its waits.
 fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<Vec<Step>> {
     let shows_with = |seed: u64, steps: &[Step]| {
         features(subject, seed, steps).get(steps.len() - 1).is_some_and(|last| last.contains(&feature))
@@ -217,8 +218,8 @@ fn shortest(subject: &Subject<'_>, steps: &[Step], feature: Feature) -> Option<V
     Some(steps)
 }
 
-/// Tries to show a feature by inserting the last of these steps, which writes nothing, into a chosen
-/// sequence.
+/// Tries to cover `feature` by inserting the last of `steps`, a call that writes nothing, into an already chosen sequence.
+/// Returns whether that succeeded.
 fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: Feature) -> bool {
     let Some(Step::Call(call)) = tidied(subject, steps, Numbers::New).and_then(|mut steps| steps.pop())
     else {
@@ -251,8 +252,8 @@ fn join(subject: &Subject<'_>, chosen: &mut [Chosen], steps: &[Step], feature: F
     false
 }
 
-/// Numbers the calls, and replaces each link by its value, unless that is random. Returns `None` if the
-/// sequences stops.
+/// Numbers the calls, and replaces each link to an earlier reply by its value, unless that value is random. Returns `None` if a
+/// step stops the sequence.
 pub(super) fn tidied(subject: &Subject<'_>, steps: &[Step], numbering: Numbers) -> Option<Vec<Step>> {
     let mut of_seeds: Vec<(Replies, Vec<_>)> = Vec::new();
     for seed in SEEDS_OF_LINKS {

@@ -25,7 +25,7 @@ const INTRODUCTION: &str = "\
 # A random value is shown by its origin, as in <1/token>. To accept a change, run the test with MAELSTROM_RECORD=1.
 # … stands for writes that an earlier paragraph shows.";
 
-/// The last line from version 2 on. A file without it is cut off.
+/// The last line of a golden file, from format version 2 on. A file without this line has been truncated.
 const END: &str = "# end of the record";
 const CONFLICT_MARKERS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"];
 
@@ -34,7 +34,7 @@ pub(crate) struct GoldenFile {
     /// The comments above the first sequence, without the version.
     comments: Vec<String>,
     pub(super) sequences: Vec<CallSequence>,
-    /// A file of version 1 keeps that version, so that its diff shows only what the node has changed.
+    /// Whether the file has format version 1. It then keeps that version, so that its diff shows only what the node has changed.
     pub(super) is_of_version_1: bool,
 }
 
@@ -61,6 +61,8 @@ impl GoldenFile {
         self.sequences.is_empty()
     }
 
+    /// Parses the text of a golden file.
+    ///
     /// # Errors
     /// If a line is malformed, the version is newer, or the file has a merge conflict or is cut off.
     pub(crate) fn parse(text: &str) -> Result<Self, InputError> {
@@ -132,7 +134,7 @@ impl CallSequence {
             .filter_map(|step| if let Step::Call(call) = step { Some(&*call.kind) } else { None })
     }
 
-    /// Returns a text such as `line 12 ("pay after hand_in")`.
+    /// Describes where the sequence is in its file, such as `line 12 ("pay after hand_in")`.
     pub(super) fn place(&self) -> String {
         match self.comments.first() {
             Some(title) => format!("line {} (\"{}\")", self.line, title.trim_start_matches(['#', ' '])),
@@ -173,7 +175,7 @@ impl CallSequence {
     }
 }
 
-/// Returns a step, and the text of its reply.
+/// Parses the line of a step. Returns the step, and the text of its reply if the line has one.
 fn read_step(text: &str) -> Result<(Step, Option<&str>), String> {
     let (first, rest) = text.split_once(' ').unwrap_or((text, ""));
 

@@ -47,13 +47,13 @@ use crate::harness::derived::Allowance;
 /// The number of seeds that have to give the same lines for a changed call sequence before it is accepted.
 const SEEDS_OF_CHANGE: u64 = 12;
 
-/// The numbers of seeds with which a sequence is replayed, for as long as it differs from the file. Most
-/// sequences have no random value, and need one seed.
+/// The increasing numbers of seeds with which a sequence is replayed until a replay matches the file. Most sequences have no
+/// random value, and need one seed.
 const SEEDS_OF_CHECK: [u64; 4] = [1, 4, 16, 64];
 
 impl GoldenFile {
-    /// Ends each sequence before the step after which an assumption does not hold. Returns a warning if any
-    /// has such a step.
+    /// Truncates each sequence before the first step that violates an assumption. Returns a warning if any sequence was
+    /// truncated.
     pub(crate) fn keep_to_assumptions(&mut self, subject: &Subject<'_>) -> Option<String> {
         let mut first = None;
         let mut count = 0;
@@ -99,7 +99,7 @@ impl GoldenFile {
         ))
     }
 
-    /// Replaces the replies and the writes by the node's.
+    /// Replaces the recorded replies and writes by those that the node produces.
     ///
     /// # Errors
     /// If a sequence can't be recorded, as when the node panics in it.
@@ -137,7 +137,7 @@ impl GoldenFile {
         Ok(())
     }
 
-    /// Returns the handlers that have not succeeded in any of its sequences.
+    /// Returns the handlers that have not succeeded in any sequence of the file.
     pub(crate) fn handlers_without_success(&self, subject: &Subject<'_>) -> BTreeSet<String> {
         let mut kinds: BTreeSet<String> = subject.load.handlers().map(|it| it.kind.clone()).collect();
 
@@ -212,7 +212,8 @@ impl GoldenFile {
 }
 
 impl CallSequence {
-    /// Returns what the node does instead, unless it does what is recorded with some seed.
+    /// Returns the node's actual blocks if they differ from the recorded ones. Returns `None` if any of the tried seeds
+    /// reproduces the recording.
     fn changed(&self, subject: &Subject<'_>) -> Option<Vec<Block>> {
         let mut commonest = None;
 

@@ -7,7 +7,7 @@ use std::{fmt::Write, time::Duration};
 
 use crate::Value;
 
-/// Returns the text that stands for a random value.
+/// Returns the in-memory placeholder for a random value that first appeared at `origin`.
 pub(super) fn placeholder(origin: &str) -> String {
     format!("@{origin}|null")
 }
@@ -87,7 +87,7 @@ pub(super) fn read_fields(mut rest: &str) -> Result<(Value, Option<&str>), Strin
     }
 }
 
-/// Returns a text such as `7d 30m`, to the millisecond.
+/// Formats a duration to the millisecond, such as `7d 30m`.
 pub(super) fn write_duration(duration: Duration) -> String {
     const UNITS: [(&str, u128); 5] =
         [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];

@@ -10,16 +10,16 @@ use crate::{
     harness::derived::{Allowance, DerivedLoad},
 };
 
-/// Why a sequence is left out.
+/// Why a call sequence is left out of the golden file.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Omission {
     /// The replays of this step differ only in the order of some values.
     Order(StepSource),
     /// The replays of this step differ in more than the order of values.
     Chance(StepSource),
-    /// The node fails in this read, which the search has not tried.
+    /// The node fails in this read, which the fuzzer had not tried.
     Failure { kind: String, text: String },
-    /// A file can't have its calls.
+    /// The sequence's calls can't be stored in a golden file and replayed from it.
     Unfit,
 }
 

@@ -18,7 +18,8 @@ use crate::{
     },
 };
 
-/// These bound the calls of one handler after one sequence, and the values of a single field.
+/// The maximum number of argument combinations with which one handler is called after one sequence. `MAX_OWN_VALUES` limits the
+/// values that a single field takes from the sequence.
 const MAX_PROBES: usize = 32;
 const MAX_OWN_VALUES: usize = 6;
 /// Numbers that select all, some or none of a sequence's few entries when they are used as an offset, a limit
@@ -58,7 +59,8 @@ impl OwnValues {
         Self(all)
     }
 
-    /// Returns the fields of some calls, the likeliest first. The `examples` are the fields of calls that have succeeded elsewhere.
+    /// Returns argument sets with which to call `handler`, the most promising first. The `examples` are the arguments of calls
+    /// that have succeeded elsewhere.
     pub(super) fn probes(&self, handler: &Handler, examples: &[Value]) -> Vec<Value> {
         let of_parameters = handler.parameters.iter().map(|parameter| {
             let mut values = self.values(parameter.name, &parameter.shape);
@@ -132,7 +134,8 @@ impl OwnValues {
         }
     }
 
-    /// Returns the own values whose names suit a field, then other own values, and a few that may match nothing.
+    /// Returns candidate values for a number or text field: the sequence's values whose names suit the field, then its other
+    /// values, and a few that may match nothing.
     fn leaves(&self, name: Name, shape: &Shape) -> Vec<Value> {
         let fitting = self.0.iter().filter(|known| shape.may_have(&known.value));
         let (suited, others): (Vec<&Known>, Vec<&Known>) = fitting.partition(|known| known.suits(name.words));
@@ -157,7 +160,7 @@ impl OwnValues {
     }
 }
 
-/// Returns a value with which each link was made.
+/// Returns `value` with each link to an earlier reply replaced by the value that the link had when it was created.
 pub(super) fn as_sent(value: &Value) -> Value {
     let mut sent = value.clone();
     Replies::default().follow_links(&mut sent);
@@ -184,7 +187,8 @@ fn distinct(mut values: Vec<Value>) -> Vec<Value> {
     values
 }
 
-/// Returns combinations with one item of each list. It prefers the first items, and changes to few lists.
+/// Returns up to `MAX_PROBES` combinations with one item of each list. Prefers early items, and combinations that use the first
+/// item of most lists.
 fn combinations<T: Clone>(lists: impl Iterator<Item = Vec<T>>) -> Vec<Vec<T>> {
     let mut ranked: Vec<(usize, Vec<T>)> = vec![(0, Vec::new())];
 

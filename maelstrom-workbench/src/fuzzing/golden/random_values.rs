@@ -13,11 +13,12 @@ use crate::{
     harness::derived::{forms::mix, links::escaped},
 };
 
-/// A random value is recognised when it recurs, unless it is so short that another draw could equal it.
+/// The minimum length at which a random text is recognised when it recurs. Another draw could equal a shorter text by chance.
+/// `MIN_NUMBER` is the same limit for numbers.
 const MIN_TEXT_BYTES: usize = 4;
 const MIN_NUMBER: u64 = 1_000;
 
-/// The number of replays that have each value at each place.
+/// Counts how many replays have each value at each place. A place is a hash of the step and the path at which a value occurs.
 #[derive(Default)]
 pub(super) struct ValueCounts {
     counts: BTreeMap<(u64, Value), usize>,
@@ -29,7 +30,7 @@ pub(super) struct ValueCounts {
 /// The names of the random values in one replay.
 pub(super) struct Names<'c> {
     value_counts: &'c ValueCounts,
-    /// By the value as a key would have it.
+    /// The name of each random value, indexed by the value's text as it would appear in a JSON key.
     origins: BTreeMap<String, String>,
 }
 
@@ -50,7 +51,8 @@ impl ValueCounts {
         }
     }
 
-    /// One replay may have taken a rare branch.
+    /// Whether a value is random: more than one replay lacks it at this place. One exception is allowed, since a replay may have
+    /// taken a rare branch.
     fn is_random(&self, place: u64, leaf: &Value) -> bool {
         self.counts.get(&(place, leaf.clone())).is_none_or(|count| count + 1 < self.replays)
     }
@@ -61,7 +63,8 @@ impl<'c> Names<'c> {
         Self { value_counts, origins: BTreeMap::new() }
     }
 
-    /// Returns a value with placeholders. A new random value is named by the `origin` and its path, if it `has_paths`.
+    /// Returns `value` with its random parts replaced by placeholders. A new random value is named after `origin`, followed by
+    /// its path if `has_paths` is set.
     pub(super) fn replace(&mut self, place: u64, value: &Value, origin: &str, has_paths: bool) -> Value {
         let inner = |step: &str| if has_paths { format!("{origin}/{step}") } else { origin.to_owned() };
 
@@ -86,7 +89,8 @@ impl<'c> Names<'c> {
         }
     }
 
-    /// Like [`replace`](Self::replace), but gives no name away. So the result can decide the order in which values get their names.
+    /// Like [`replace`](Self::replace), but does not assign any new name. So the result can decide the order in which values get
+    /// their names.
     pub(super) fn preview(&self, place: u64, value: &Value) -> Value {
         Self { value_counts: self.value_counts, origins: self.origins.clone() }
             .replace(place, value, "", false)
@@ -134,7 +138,8 @@ fn place_of_keys(place: u64) -> u64 {
     mix([place, 1])
 }
 
-/// A key that may be random must not set its value apart.
+/// Returns the place hash of the value under `key`. A key that does not look like a field name may be random, so it is left out
+/// of the hash.
 fn place_of_field(place: u64, key: &str) -> u64 {
     mix([place, if is_field_name(key) { hash(key.as_bytes()) } else { 2 }])
 }

@@ -24,12 +24,13 @@ use crate::{
 /// The percentage by which titles and reads may lengthen the sequences, compared with their length with all
 /// writes. Only essential reads exceed it.
 const GROWTH_PERCENT: usize = 12;
-/// These bound the search for twins of one read: the states in which it is called, those that get twins, and the twins of each.
+/// The maximum number of states in which one read is called in the search for twins (writes that are repeated with other keys).
+/// The next two constants limit the states that get twins, and the twins per state.
 const MAX_STATES: usize = 100;
 const MAX_STATES_WITH_TWINS: usize = 4;
 const MAX_TWINS: usize = 4;
 
-/// What a recording adds to a file.
+/// The sequences and handlers to which a recording may add reads.
 #[derive(Clone, Copy)]
 pub(super) struct Scope<'s> {
     /// The number of sequences that the file already had. They come first.
@@ -86,8 +87,8 @@ pub(super) fn add(
     }
 }
 
-/// If some parameter of a read decides its reply in no sequence, returns a sequence in which twins make it
-/// decide.
+/// If some parameter of a read affects its reply in no sequence, returns a sequence in which it does, because writes are repeated
+/// with other keys (twins).
 fn sequence_with_twins(
     subject: &Subject<'_>,
     read: &Read<'_>,
@@ -164,13 +165,13 @@ fn append(
     }
 }
 
-/// Records steps that begin with some recorded ones, which stay as they are.
+/// Records the sequence `steps`, which begins with the already `recorded` steps. That prefix stays unchanged.
 fn extended(subject: &Subject<'_>, recorded: &[Step], steps: &[Step]) -> Result<CallSequence, Omission> {
     let tidy = tidied(subject, steps, Numbers::Kept).ok_or(Omission::Unfit)?;
     CallSequence::of(subject, [recorded, &tidy[recorded.len()..]].concat())
 }
 
-/// Whether the same call has come before, with no change in between.
+/// Whether the sequence's last call repeats an earlier call and its reply, with no write, wait or restart in between.
 fn repeats_last_call(sequence: &CallSequence) -> bool {
     let mut calls =
         sequence.steps[1..].iter().zip(&sequence.blocks).rev().map_while(|(step, block)| match step {
@@ -186,7 +187,7 @@ struct Size {
 }
 
 impl Size {
-    /// An empty line comes before each sequence.
+    /// Measures these lines, plus the empty line that comes before each sequence.
     fn of(lines: impl Iterator<Item = String>, sequences: usize) -> Self {
         lines.fold(Self { lines: sequences, bytes: sequences }, |size, line| Self {
             lines: size.lines + 1,

@@ -40,7 +40,7 @@ pub(super) const ELLIPSIS: &str = " …";
 /// The blocks of a sequence, with the number of seeds that give them.
 pub(super) struct Renderings(BTreeMap<Vec<Block>, usize>);
 
-/// A reply or a write, with its values as the node has made them.
+/// A reply or a write, with its actual values, before random ones are replaced by placeholders.
 struct Item {
     kind: Kind,
     /// A hash of the step and of the call or the stored field, which identifies the item across replays.
@@ -84,7 +84,7 @@ impl Block {
         self.is_abridged || !self.details.is_empty()
     }
 
-    /// Whether the node's block has all that this recorded one has.
+    /// Whether the node's `actual` block equals this recorded one, ignoring the details that an abridged block leaves out.
     pub(super) fn matches(&self, actual: &Self) -> bool {
         if self.is_abridged { *self == actual.abridged() } else { self == actual }
     }
@@ -128,7 +128,7 @@ impl Renderings {
         Self(counts)
     }
 
-    /// Returns the whole blocks of a seed with which the node does what is recorded.
+    /// Returns the unabridged blocks of a replay that matches the `recorded` blocks, if there is one.
     pub(super) fn matching(&self, recorded: &[Block]) -> Option<&[Block]> {
         self.all().find(|actual| {
             actual.len() == recorded.len() && recorded.iter().zip(*actual).all(|(old, new)| old.matches(new))
@@ -197,7 +197,7 @@ fn items_of_write(step: u64, write: &Write) -> Vec<Item> {
     changes.into_iter().map(item).collect()
 }
 
-/// Of a struct that was there before, it adds only the fields that have changed.
+/// Adds the changes from `old` to `new`. For a struct that existed before, adds only the fields that have changed.
 fn add_changes(path: String, old: Option<&Value>, new: &Value, changes: &mut Vec<(Change, Value)>) {
     match (old, new) {
         (Some(Value::Object(old)), Value::Object(new))

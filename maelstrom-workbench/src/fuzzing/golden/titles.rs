@@ -13,10 +13,10 @@ use crate::{
     },
 };
 
-/// A title names no more handlers or changes than this.
+/// The maximum number of handlers or changes that a title names.
 const MAX_NAMES: usize = 3;
 
-/// Gives a title of its own to each sequence without a comment, from this index on.
+/// Gives a unique title to each sequence without a comment, from the index `first` on.
 pub(super) fn add(subject: &Subject<'_>, all: &mut [CallSequence], first: usize) {
     let mut taken: BTreeSet<String> = all.iter().filter_map(|it| it.comments.first().cloned()).collect();
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
@@ -71,7 +71,7 @@ fn is_change(sequence: &CallSequence, block: usize) -> bool {
     !matches!(sequence.steps[block + 1], Step::Call(_)) || sequence.blocks[block].has_details()
 }
 
-/// Distinguishes sequences with the same topic by what their main step writes.
+/// Describes what a sequence's main step writes, to distinguish the titles of sequences with the same topic.
 fn outcome(subject: &Subject<'_>, sequence: &CallSequence) -> Option<String> {
     let effects = replay(subject, SEED, &sequence.steps);
     let writes = &effects.get(main_block(sequence)? + 1)?.writes;

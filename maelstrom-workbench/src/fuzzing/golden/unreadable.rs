@@ -19,19 +19,19 @@ use crate::{
 /// The calls and sequences that were dropped from a golden file.
 #[derive(Default)]
 pub(crate) struct Dropped {
-    /// The node's handlers that the lost calls have tested.
+    /// The node's handlers that the dropped calls tested.
     pub(crate) handlers: BTreeSet<String>,
-    /// The first cause for each type of call.
+    /// For each type of call, why the first such call was dropped.
     causes: BTreeMap<String, String>,
     sequences: usize,
 }
 
 struct UnreadableCall {
-    /// The index of its block.
+    /// The index of the call's block in its sequence.
     index: usize,
     kind: String,
     cause: String,
-    /// Whether it has changed nothing, so that the sequence can go on without it.
+    /// Whether the call changed nothing, so that the sequence can continue without it.
     is_read: bool,
 }
 
@@ -89,7 +89,7 @@ impl GoldenFile {
 }
 
 impl CallSequence {
-    /// Whether the node can read all its calls. A search makes no others on purpose.
+    /// Whether the node can deserialize all calls of the sequence. The fuzzer never makes malformed calls on purpose.
     pub(super) fn is_readable(&self, subject: &Subject<'_>) -> bool {
         self.unreadable_calls(subject).is_empty()
     }
@@ -104,7 +104,8 @@ impl CallSequence {
         })
     }
 
-    /// Returns the calls that do not fit their handlers. A value that its type refuses, as recorded, is a test of that type.
+    /// Returns the calls whose type or arguments do not match a handler. If a parameter's type rejects a value just as recorded,
+    /// the call is a test of that type, and is not returned.
     fn unreadable_calls(&self, subject: &Subject<'_>) -> Vec<UnreadableCall> {
         let load = &subject.load;
         let effects = replay(subject, 0, &self.steps);

@@ -42,7 +42,7 @@ pub(crate) fn impossible(space: &StateSpace) -> impl Iterator<Item = String> {
 }
 
 impl Coverage {
-    /// Adds the changes that have happened. Returns those whose bound is 0.
+    /// Adds the node changes that the search has covered. Returns the names of the changes whose bound is 0.
     pub(super) fn add_changes(&mut self, space: &StateSpace) -> Vec<String> {
         let mut excluded = Vec::new();
 
@@ -81,7 +81,8 @@ impl Coverage {
     }
 }
 
-/// Returns the changes that a result names: those that the test is about, and those that go with them.
+/// Returns the node changes that a result mentions: those that the bounds ask for, and those that suit the test's versions or
+/// spare nodes.
 fn relevant(setup: &Setup) -> impl Iterator<Item = NodeChange> {
     let has_versions = setup.test.config.layout.has_upgrades();
     let has_spares = !setup.test.config.layout.spare_nodes.is_empty();

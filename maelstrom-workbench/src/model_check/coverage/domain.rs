@@ -13,7 +13,7 @@ use crate::{
 const MAX_LISTED_PER_TYPE: usize = 12;
 const MAX_CHARS_PER_OPERATION: usize = 120;
 
-/// The union of the domains of all positions in a trace.
+/// All operations that clients could choose at any position in a trace, and the known gaps among them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EnumeratedOperations {
     by_type: BTreeMap<String, BTreeSet<Value>>,

@@ -23,7 +23,7 @@ pub(super) struct Coverage {
     domain: EnumeratedOperations,
 }
 
-/// The client scripts of a search.
+/// The numbers of sampled client scripts in a search, and whether it enumerates scripts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ScriptCount {
     pub(super) samples: usize,
@@ -32,7 +32,7 @@ pub(super) struct ScriptCount {
     pub(super) is_enumerated: bool,
 }
 
-/// The evidence that merging has hidden nothing.
+/// The evidence that merging node states with equal fingerprints has hidden no behaviour.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Audit {
     /// The search was repeated without merging, and found this many states.
@@ -42,7 +42,7 @@ pub(super) enum Audit {
 }
 
 impl Coverage {
-    /// Unless the search `is_exhaustive`, all that it has tried counts as sampled.
+    /// Describes the coverage of a search. Unless `is_exhaustive` is set, all that the search has tried counts as sampled.
     pub(super) fn new(
         space: &StateSpace,
         scripts: ScriptCount,
@@ -81,7 +81,7 @@ impl Coverage {
         );
     }
 
-    /// Names what an incomplete search has covered all the same.
+    /// Records the smaller bounds that an incomplete search has still covered exhaustively.
     pub(super) fn set_smaller_bounds(&mut self, bounds: &str) {
         self.exhaustive = vec![format!("every order within these smaller bounds: {bounds}")];
     }

@@ -14,7 +14,7 @@ use crate::{
     model_check::{Oracle, StateSpace, ids::RosterId},
 };
 
-/// The nodes of a role that run one version, and that have all joined or all not.
+/// The nodes of a role that run the same version. Nodes that joined later form a separate group from the initial members.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Group {
     role: String,

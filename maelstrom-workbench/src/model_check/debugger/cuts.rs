@@ -9,7 +9,8 @@ use crate::{
     model_check::{Action, Address, NodeIndex, Setup},
 };
 
-/// The faults of links that last at the end of a timed prefix: partitions, also in one direction, and holds.
+/// The link faults that are still active at the end of the timed run: partitions, also one-way, and links that hold messages
+/// back.
 pub(super) struct Partition(Vec<Effect>);
 
 impl Partition {
@@ -35,8 +36,8 @@ impl Partition {
 }
 
 impl ByHand {
-    /// Returns the point on the way to a place at which the partition has healed: where the place says so, or else before the first
-    /// delivery across it. Saved steps can have such a one.
+    /// Returns the point on the path to `place` at which the partition healed: the point that `place` names, or else the one
+    /// before the first delivery across the partition. Saved steps can contain such a delivery.
     pub(super) fn healing_point(&self, place: &Place) -> Option<PointId> {
         let path = self.tree.path(place.at);
         let after = path.iter().find(|edge| {
@@ -54,7 +55,8 @@ impl ByHand {
         !matches!(action, Action::Lose(_)) && (is_partitioned || self.is_isolated(place, action))
     }
 
-    /// Loses the messages in flight on the links that are cut, and returns the point after that. Those that are held stay.
+    /// Drops the messages in flight on the links that are cut, and returns the point after that. Messages that a link only holds
+    /// back stay in flight.
     pub(super) fn lose_cut_messages(&mut self, place: &Place, mut at: PointId) -> PointId {
         loop {
             let loss = self.choices(at).into_iter().find(|choice| {

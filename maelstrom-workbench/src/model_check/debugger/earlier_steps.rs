@@ -12,8 +12,8 @@ use crate::{
     report::html::menu::EarlierSteps,
 };
 
-/// The number of operations that are listed, of faults, and of messages between nodes. With one limit for all, heartbeats would
-/// displace the rest.
+/// The maximum number of listed operations, of listed faults, and of listed messages between nodes. With one limit for all,
+/// heartbeats would displace the rest.
 const MAX_OF_SORT: usize = 20;
 
 /// A time in ns by the history's clock, and what happened then.

@@ -27,7 +27,7 @@ use crate::{
 pub(crate) struct FailingSimulation<'s, E> {
     pub(crate) first: &'s FirstRun<'s>,
     pub(crate) diagnosis: &'s Diagnosis,
-    /// See [`Origin::TimedRun`].
+    /// The value of the same field in [`Origin::TimedRun`], for the traces that continue this simulation.
     pub(crate) has_own_clients: bool,
     /// Runs the timed prefix of a trace, and returns the setup that continues it.
     pub(crate) setup: &'s dyn Fn(&Trace, &mut Transcriber) -> Result<Setup, E>,
@@ -57,7 +57,7 @@ impl<E: From<Divergence>> FailingSimulation<'_, E> {
         Trace::leaving(scheduled, until, self.has_own_clients)
     }
 
-    /// Returns the debugger for saved steps, which decide where the timed run is left.
+    /// Returns the debugger for saved steps, which determine the time at which it takes over from the timed run.
     fn resume(&self, saved: Option<Trace>) -> Result<(ByHand, Trace), E> {
         let Self { first, diagnosis, .. } = *self;
 
@@ -144,7 +144,8 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
     replayed.result
 }
 
-/// Returns the time at which a run has to be left for the saved steps that the environment names, if it names any.
+/// Returns the time at which the debugger must take over `run` to follow the saved steps that the environment names, if it names
+/// any.
 #[cfg(all(unix, feature = "programs"))]
 pub(crate) fn time_of_saved_steps(run: &Run, turning_point: Option<&TurningPoint>) -> Option<Duration> {
     match read_trace(&requested_file()?).ok().and_then(|trace| trace.origin) {

@@ -12,7 +12,8 @@ use crate::{
     report::findings::TurningPoint,
 };
 
-/// Returns at least one time, the preferred one first. That one is right before the last step that the failure needs.
+/// Returns the times at which the debugger may take over a failing run. There is at least one. The first is preferred, and is
+/// right before the last step that the failure needs.
 ///
 /// The debugger's steps take no time and draw other random numbers, so they may miss the failure from there. The other times leave
 /// fewer steps to repeat.
@@ -72,7 +73,7 @@ pub(super) fn failure_time(run: &Run) -> Duration {
     time_in(run, run.time_of_failure()).min(run.duration)
 }
 
-/// Converts a time in ns by the history's clock.
+/// Converts a time in ns since the start of the history to the time since the start of the run.
 pub(super) fn time_in(run: &Run, time: u64) -> Duration {
     run.history_start + Duration::from_nanos(time)
 }

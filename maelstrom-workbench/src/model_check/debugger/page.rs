@@ -212,7 +212,8 @@ impl ByHand {
         }
     }
 
-    /// Whether an earlier choice lets another idle client send the same request. Only a session makes a difference between them.
+    /// Whether an earlier choice lets another idle client send the same request. Idle clients are interchangeable unless they
+    /// have sessions.
     fn repeats_request(&self, action: Action, earlier: &[Choice]) -> bool {
         let content = |action| {
             let Action::Request(request) = action else { return None };
@@ -254,8 +255,8 @@ impl ByHand {
         brief
     }
 
-    /// Returns a message without its fields and its key. Traces number their clients, which the history knows as processes, so
-    /// the page gives them no second name.
+    /// Returns a message's label without its fields and its idempotency key, and with each client named `client`. The history
+    /// already numbers clients as processes, so the page does not show the trace's numbers too.
     fn brief(&self, label: &Label) -> Label {
         let name = |name: &String| {
             let is_node = self.space.setup.nodes().contains(name);

@@ -12,11 +12,12 @@ use crate::{base::http::percent_decoded, model_check::NodeIndex};
 
 pub(super) struct Query {
     pub(super) place: Place,
-    /// `None` shows the place.
+    /// The command to execute. With `None`, the page only shows `place`.
     pub(super) command: Option<Command>,
 }
 
-/// Where the person is. It is all in the address, so the browser's history works.
+/// The user's position in the debugger: a point in the tree of steps, and the links that are cut. It is all encoded in the URL,
+/// so the browser's history works.
 #[derive(Clone)]
 pub(super) struct Place {
     pub(super) at: PointId,
@@ -24,7 +25,7 @@ pub(super) struct Place {
     pub(super) isolated: BTreeSet<NodeIndex>,
     /// The point at which the partition of the timed run has healed.
     pub(super) healed: Option<PointId>,
-    /// Whether a recovery follows the point. It is no point itself, since no step can follow it.
+    /// Whether the page shows a recovery after the point. A recovery is not a point in the tree, since no step can follow it.
     pub(super) is_recovered: bool,
     /// Whether the page shows the end of the test's [timed run](super::test_run::TestRun::Timed) instead of the point.
     pub(super) shows_timed_run: bool,
@@ -53,7 +54,7 @@ pub(super) enum Command {
 struct Parameters<'q>(BTreeMap<&'q str, String>);
 
 impl Query {
-    /// Ignores what it does not understand.
+    /// Parses the query string of a URL. Ignores unknown and malformed parameters.
     pub(super) fn parse(query: &str, tree: &Tree) -> Self {
         let parameters = Parameters::parse(query);
 

@@ -190,7 +190,8 @@ impl ByHand {
         Ok(Place { at: self.lose_cut_messages(place, next), is_recovered, ..place.clone() })
     }
 
-    /// Going back to an earlier point must not shorten the file.
+    /// Saves the trace up to `at` in `file`, if `at` is the end of a branch. Going back to an earlier point must not shorten the
+    /// file.
     fn save_if_leaf(&self, at: PointId, file: &Path) -> io::Result<()> {
         if at == PointId::ROOT || !self.tree.leaves().contains(&at) {
             return Ok(());

@@ -36,9 +36,9 @@ pub struct ByHand {
     pub(super) tour: Vec<TourStop>,
     /// The headline of the failing run that was opened.
     pub(super) failure: Option<String>,
-    /// How that run went on from the first point.
+    /// How the failing run continued from the debugger's first point.
     pub(super) test_run: Option<TestRun>,
-    /// The last run that was shown. The next one usually extends it.
+    /// The last run that was shown, which is cached because the next one usually extends it.
     recorded: Option<Recorded>,
 }
 
@@ -57,7 +57,7 @@ pub(super) struct Followed {
 
 struct Recorded {
     up_to: PointId,
-    /// The earlier point at which it has the end of the partition.
+    /// The point before `up_to` at which the partition heals in this recording.
     healed: Option<PointId>,
     recording: TraceRecording,
 }
@@ -71,7 +71,8 @@ impl ByHand {
         Self { space, tree, partition, tour: Vec::new(), failure: None, test_run: None, recorded: None }
     }
 
-    /// Lets the page say how the run that is opened has failed. Its steps so far may all be correct.
+    /// Stores the headline of the failing `run`, so that the page can show it. The steps up to the opening point may all be
+    /// correct.
     pub(crate) fn before_failure_of(self, run: &Run) -> Self {
         let headline = ReportData::new(run, RunInfo::new(self.space.setup.name())).headline;
         Self { failure: Some(headline), ..self }
@@ -177,8 +178,8 @@ impl ByHand {
         at
     }
 
-    /// Starts over with the version and the start of a trace, and follows it. One without a version has the
-    /// one in which it can be followed.
+    /// Restarts the debugger with the format version and the initial state of a trace, and follows the trace. If it names no
+    /// version, uses the version in which it can be followed.
     pub(super) fn restart_with(&mut self, trace: &Trace) -> Followed {
         let followed = self.restart_as(trace, trace.version.unwrap_or(Version::V2));
         if followed.result.is_ok() || trace.version.is_some() {
@@ -301,12 +302,12 @@ impl fmt::Debug for ByHand {
 }
 
 impl TourStop {
-    /// Whether it describes steps, all of which are on this path.
+    /// Whether this caption describes at least one step, and all of its steps are on `path`.
     fn introduces(&self, path: &[&Edge]) -> bool {
         self.from != self.to && path.iter().any(|edge| edge.to == self.to)
     }
 
-    /// Whether it is the closing text of a tour that ends at this point.
+    /// Whether this caption is the closing text of a tour that ends at `point`.
     pub(super) fn concludes(&self, point: PointId) -> bool {
         self.from == point && self.to == point
     }

@@ -45,7 +45,8 @@ impl ByHand {
         TestRun::Steps { steps: self.steps_up_to(last), ends_with_recovery: !self.is_invalid(last) }
     }
 
-    /// Makes this many steps of the test's run, of which the recovery is the last. Returns `None` if it has no steps.
+    /// Makes the first `count` steps of the test's failing run, where the recovery counts as the last step. Returns `None` if
+    /// that run is not available as debugger steps.
     pub(super) fn follow_test_run(&mut self, count: usize) -> Option<Place> {
         let Some(TestRun::Steps { steps, ends_with_recovery }) = &self.test_run else { return None };
         let recovers = *ends_with_recovery && count > steps.len();

@@ -38,7 +38,7 @@ enum TimedStep<'r> {
     /// A message has arrived or was stopped.
     MessageEnd {
         event: &'r Event,
-        /// The number of its copies that end later.
+        /// The number of duplicates of the message that arrive or are stopped later.
         later_copies: usize,
         /// Whether it is the request of an operation that the debugger has yet to invoke.
         is_new_request: bool,
@@ -100,7 +100,8 @@ impl ByHand {
         if is_possible { self.choose(at, action.into()) } else { at }
     }
 
-    /// Returns the message of an event, or else one between nodes that has its type and its link. Such a message may contain a time.
+    /// Returns the in-flight message of a journal event. Without an exact match, returns a message between nodes with the same
+    /// type, sender and receiver, since the content may include a time.
     fn find_in_flight(&self, at: PointId, event: &Event) -> Option<MessageId> {
         let line = NumberedLine::parse(&event.line)?.line;
         let heading = summary(&line);
@@ -154,7 +155,8 @@ fn timers(run: &Run) -> Vec<(Duration, TimedStep<'_>)> {
     changing.map(|state| (state.time, TimedStep::Action(Action::Timer(NodeIndex::new(state.node))))).collect()
 }
 
-/// The debugger kills and restarts a node in one step. The node then misses what it missed while it was down.
+/// Returns the kills, restarts and node changes of a timed run, with their times. The debugger kills and restarts a node in one
+/// step. The node then loses the messages that it missed while it was down.
 fn faults(run: &Run) -> Vec<(Duration, TimedStep<'_>)> {
     let mut steps = Vec::new();
 

@@ -20,11 +20,11 @@ pub(super) struct Tree {
 
 pub(super) struct Point {
     pub(super) state: State,
-    /// `None` for the root.
+    /// The step that leads to this point, or `None` for the root.
     pub(super) edge: Option<Edge>,
-    /// The number of steps up to it.
+    /// The number of steps from the root to this point.
     pub(super) depth: usize,
-    /// The first branch through it.
+    /// The first branch that passes through this point.
     pub(super) branch: BranchId,
 }
 

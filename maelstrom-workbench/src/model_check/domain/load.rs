@@ -12,12 +12,12 @@ use crate::{
     model_check::scripts::CONTEXT,
 };
 
-/// The later draws of a call keep their random results.
+/// The maximum number of a call's random draws that are varied. Later draws keep their random results.
 pub(super) const MAX_VARIED_DRAWS: usize = 32;
 
 pub(super) struct Load {
     generator: Box<dyn Generator>,
-    /// The streams of this position in a trace.
+    /// The random streams that are unique to the call's position in a trace.
     unique: Streams,
 }
 
@@ -26,12 +26,12 @@ pub(super) struct Load {
 pub(super) struct Call {
     pub(super) op: Op,
     pub(super) draws: Vec<Drawn>,
-    /// The paths to its values, which differ between the variants of a nested enum.
+    /// The paths to the values in the call's request, which differ between the variants of a nested enum.
     pub(super) shape: BTreeSet<String>,
-    /// Whether it has neither options, nor one-way messages before it.
+    /// Whether the call has no options, and no one-way messages before it.
     pub(super) is_plain: bool,
     pub(super) has_untaped_draws: bool,
-    /// Decides the draws that are not given.
+    /// The seed for the draws whose results are not prescribed.
     seed: u64,
 }
 
@@ -58,7 +58,7 @@ impl Load {
         self.run(given, call.seed)
     }
 
-    /// Returns a stream that no other position in a trace has.
+    /// Returns a random stream for ids, which differs for each position of a call in a trace.
     pub(super) fn unique_ids(&self) -> Stream {
         self.unique.stream("ids")
     }

@@ -17,7 +17,8 @@ use self::{load::Load, survey::Survey};
 use super::hashing::{Digest, FastMap};
 use crate::harness::workload::{Domain, Op, Workload};
 
-/// The domains that have been needed, by what they depend on.
+/// A cache of domains (the operations among which clients choose), keyed by a hash of the earlier operations on which they
+/// depend.
 #[derive(Default)]
 pub(super) struct Domains(FastMap<Digest, Rc<Domain>>);
 
@@ -34,7 +35,7 @@ struct Surveyed {
 /// The operations that clients have invoked so far.
 #[derive(Clone, Copy)]
 pub(super) enum Earlier<'o> {
-    /// A load has no state, so only their number counts.
+    /// The number of earlier calls of a load. A load has no state, so nothing else matters.
     Calls(usize),
     Operations(&'o [&'o Op]),
 }
@@ -44,7 +45,7 @@ impl Domains {
         self.0.values().map(|domain| &**domain)
     }
 
-    /// Returns a domain, and a hash that stands for it.
+    /// Returns the operations among which clients choose after the `earlier` ones, and a hash that identifies this domain.
     pub(super) fn after(
         &mut self,
         workload: &dyn Workload,
@@ -69,7 +70,8 @@ impl Domains {
 }
 
 impl LoadDomains {
-    /// Only unique ids differ with the `position` of a call in its trace.
+    /// Returns the load's domain for the call at `position` in a trace. The domains of different positions differ only in unique
+    /// ids.
     fn at(&self, workload: &dyn Workload, position: usize) -> Domain {
         let mut surveyed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let Surveyed { last_survey, by_position } = &mut *surveyed;

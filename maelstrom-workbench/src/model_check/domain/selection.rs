@@ -19,9 +19,11 @@ use crate::{
 const MAX_VARIED_PARAMETERS: usize = 4;
 /// The number of results of a draw that are tried in a row, and again spread over its range.
 const CANDIDATES: u64 = 32;
-/// From this draw on, no result is chosen that causes further draws. A load may draw until two results differ.
+/// The index of the first draw for which no result is chosen that causes further draws. Without a limit this might not end, since
+/// a load may draw until two results differ.
 const MAX_GROWING_DRAWS: usize = 8;
-/// A draw with a greater bound is a unique id if nearly all of [`ID_SAMPLES`] random results give different calls.
+/// The greatest bound of a random draw that is always treated as a key. A draw with a greater bound is a unique id if nearly all
+/// of [`ID_SAMPLES`] random results give different calls.
 const MAX_BOUND_OF_KEYS: u64 = 4_096;
 const ID_SAMPLES: usize = 128;
 
@@ -74,7 +76,8 @@ pub(super) fn select(load: &mut Load, survey: &Survey) -> Domain {
 }
 
 impl Selection<'_> {
-    /// Returns a first call, and the same with one parameter changed at a time. Two parameters get all four pairs.
+    /// Returns a few requests shaped like `example`: a base request, and variants with one parameter changed. With exactly two
+    /// parameters, returns all four combinations.
     fn few_like(&mut self, example: &Call) -> Vec<Value> {
         let (first, parameters) = self.first_like(example);
         let mut calls = vec![first.clone()];
@@ -96,7 +99,8 @@ impl Selection<'_> {
         calls.into_iter().map(|call| call.op.value).collect()
     }
 
-    /// Changes one parameter. If that adds ids, as a longer list may, they are new ones.
+    /// Returns `call` with another value for the parameter that `draw` determines. If that adds ids, as a longer list may, they
+    /// are fresh.
     fn second_value(&mut self, call: &Call, draw: usize) -> Option<Call> {
         let mut other = self.smallest(call, draw, &|other| other.op != call.op)?;
 
@@ -142,7 +146,7 @@ impl Selection<'_> {
         })
     }
 
-    /// Tells an id from a weight, and from a fraction that is rounded to a few keys.
+    /// Whether a draw produces a unique id, rather than a weighted choice or a fraction that is rounded to a few keys.
     fn is_id(&mut self, call: &Call, draw: usize) -> bool {
         let bound = call.draws.get(draw).map_or(0, |drawn| drawn.bound);
         if bound <= MAX_BOUND_OF_KEYS {
@@ -169,7 +173,7 @@ impl Selection<'_> {
     }
 }
 
-/// Describes the pairs of types that share values of a field in the load, but not among these operations.
+/// Describes the pairs of request types that can have the same value of a field in the load, but never do among `operations`.
 fn missed_meetings(survey: &Survey, operations: &[Op]) -> Vec<String> {
     let mut earlier: Vec<(&String, Fields<'_>, Fields<'_>)> = Vec::new();
     let mut missed = Vec::new();

@@ -8,18 +8,21 @@ use crate::{
     model_check::hashing::{Digest, FastSet},
 };
 
-/// A type with no more calls than this is enumerated whole.
+/// The maximum number of distinct calls of a request type for which all of them are enumerated.
 const FEW_CALLS: usize = 4;
 /// The number of shapes of one type that are enumerated. The keys of a map can make any number.
 pub(super) const MAX_SHAPES: usize = 6;
-/// Only a load whose draws have no more results than this is run in every way.
+/// The maximum number of results per draw with which a load can still be enumerated completely.
 const FEW_RESULTS: u64 = 16;
-/// Up to this bound each result of a draw is tried. Above it, a few are, and then those between two that make a difference.
+/// The greatest bound of a draw for which every result is tried. Above it, a few results are tried, and the ranges between those
+/// that take different branches are bisected.
 const MAX_TRIED_RESULTS: u64 = 1_024;
-/// Random runs find the types that need two draws to change at once, or that `rng()` picks.
+/// The number of runs of the load with random draws. They find the request types that need two draws to change at once, or that
+/// `rng()` picks.
 const RANDOM_RUNS: u64 = 500;
 const MAX_RUNS: usize = 20_000;
-/// The number of bisections at a time. A remainder of a draw has a border at each result.
+/// The maximum number of ranges that are bisected in one round. A load that takes a draw modulo some number changes its branch at
+/// every result.
 const MAX_BORDERS: usize = 16;
 
 #[derive(Default)]
@@ -31,7 +34,7 @@ pub(super) struct Survey {
     /// Whether some call has options, or one-way messages before it.
     pub(super) has_extras: bool,
     pub(super) has_untaped_draws: bool,
-    /// Whether it has ended at its limit.
+    /// Whether the survey reached `MAX_RUNS` before it had tried all branches.
     pub(super) is_cut_short: bool,
     /// The branches through the load, by their types and the bounds of their draws.
     branches: FastSet<Digest>,
@@ -42,7 +45,7 @@ pub(super) struct Survey {
 #[derive(Default)]
 pub(super) struct CallsOfType {
     pub(super) values: BTreeSet<Value>,
-    /// Each has a path in its shape that the earlier ones lack.
+    /// Example calls of this type. Each has a field path that the earlier ones lack.
     pub(super) examples: Vec<Call>,
     paths: BTreeSet<String>,
 }
@@ -81,7 +84,8 @@ impl Survey {
         !self.has_untaped_draws && examples.all(|call| load.repeat(call).op == call.op)
     }
 
-    /// Goes breadth first, so that the runs are not used up on the fields of one type.
+    /// Tries the other results of all pending draws. Goes breadth first, so that the runs are not used up on the fields of one
+    /// type.
     fn try_pending(&mut self, load: &mut Load) {
         while let Some(Pending { call, draw, is_new_branch }) = self.pending.pop_front() {
             if self.runs >= MAX_RUNS {
@@ -117,7 +121,7 @@ impl Survey {
         }
     }
 
-    /// Notes a call, whose draws before `first_free` were varied already.
+    /// Records a call, and queues its draws to be varied. The draws before `first_free` were varied already.
     fn add(&mut self, call: &Call, first_free: usize) {
         let of_type = self.types.entry(call.op.f.to_string()).or_default();
         of_type.values.insert(call.op.value.clone());
@@ -147,7 +151,8 @@ impl Survey {
     }
 }
 
-/// Distinguishes the paths through a load. The rounds of a loop make no difference.
+/// Returns a hash that identifies the code path that a call took through the load. The number of rounds of a loop makes no
+/// difference.
 fn branch(call: &Call) -> Digest {
     let bounds: BTreeSet<u64> = call.draws.iter().map(|drawn| drawn.bound).collect();
     Digest::of((&call.op.f, bounds))

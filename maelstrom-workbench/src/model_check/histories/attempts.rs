@@ -6,7 +6,8 @@ use crate::{
     model_check::{ids::MessageId, messages::Messages},
 };
 
-/// Returns what a reply says about the operation of a request with a key. `None` if the request has none.
+/// Classifies the reply to one attempt of a request with an idempotency key: final, refused or unknown. Returns `None` if the
+/// request has no key.
 pub(super) fn ending(request: MessageId, reply: MessageId, messages: &Messages) -> Option<Ending> {
     let is_keyed = messages.get(request).first_attempt.is_some();
     is_keyed.then(|| Ending::of(&Completion::of_call(messages.get(reply).body())))

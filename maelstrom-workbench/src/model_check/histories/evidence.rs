@@ -31,9 +31,9 @@ pub(crate) struct Evidence {
     tally: Tally,
     repeats: Repeats,
     uncompared_errors: BTreeSet<String>,
-    /// Whether any history with this number of successful operations is valid.
+    /// For each number of successful operations, whether any history with that number is valid.
     is_any_valid: BTreeMap<usize, bool>,
-    /// Whether a read of any history shows a write. If not, the warning for the last one.
+    /// Whether a read in any history has observed a write. If not, `unobserved` has the warning for the last history.
     has_observed: bool,
     unobserved: Option<Warning>,
     /// Whether a scenario has drawn random numbers.

@@ -24,7 +24,7 @@ pub(super) struct Linearizations(Rc<Vec<Linearization>>);
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Linearization {
     state: ModelState,
-    /// Sorted, so that equal linearizations are recognised.
+    /// The operations that have taken effect but not returned yet. They are sorted, so that equal linearizations are recognised.
     promises: Vec<Promise>,
 }
 
@@ -88,7 +88,8 @@ impl Linearizations {
         }
     }
 
-    /// Tells the model of an error that passes, though it gives it in no order.
+    /// Records in the model that a node has returned an error which passes the check, although the model returns it in no
+    /// linearization.
     fn compare_refusal(
         &self,
         history: &History,
@@ -105,7 +106,8 @@ impl Linearizations {
         }
     }
 
-    /// Lets open operations take effect in every order, up to the one that has returned.
+    /// Returns the linearizations in which the operation `returned` takes effect with an accepted answer, after any of the other
+    /// open operations in any order.
     fn fulfil(
         &self,
         returned: MessageId,

@@ -39,7 +39,7 @@ use crate::{
 /// What is kept of a history besides each client's operations.
 pub(super) enum Tracking {
     Nothing,
-    /// The ways in which a model explains it.
+    /// The linearizations of the history, according to this model.
     Linearizations(Box<Specification>),
     /// The order of all requests and replies, which a workload's checker reads. With sessions, it also
     /// decides what clients send.
@@ -49,14 +49,14 @@ pub(super) enum Tracking {
 pub(super) struct Histories {
     /// A script for each of the first clients. The clients without a script send what the search or a person chooses.
     scripts: Vec<LocalSteps>,
-    /// The number of the last scripts that are scenarios.
+    /// The number of scripts, at the end of `scripts`, that are scenarios.
     scenarios: usize,
     /// Whether the first client is that of the test's setup.
     pub(super) has_setup_client: bool,
     clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
-    /// The first script that has waited for time. That is no fault of a node.
+    /// The kind of the first script that blocked by waiting for time to pass. That is not a node's fault.
     pub(super) blocked_script: Option<ScriptKind>,
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
@@ -85,7 +85,7 @@ struct Exchange {
 struct Entry {
     history: Rc<History>,
     linearizations: Linearizations,
-    /// The failure of a script that is nearest to being a [witness](Failure::is_witness).
+    /// The failure of a script in this history. One that is a [witness](Failure::is_witness) even after a fault is preferred.
     failure: Option<Rc<Failure>>,
     /// Whether a script waits for time.
     is_blocked: bool,
@@ -101,9 +101,9 @@ struct History {
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Client {
     script: LocalStateId,
-    /// Shared with the histories in which only other clients have gone on.
+    /// The client's operations. The list is shared with the histories in which only other clients have made progress.
     operations: Rc<Vec<Operation>>,
-    /// The number of those whose ids it uses again.
+    /// The number of the client's operations whose `msg_id` it may reuse.
     freed_ids: usize,
 }
 
@@ -113,7 +113,7 @@ struct Operation {
     /// How many operations each client had completed at the invocation. `None` before the invocation.
     invoked_after: Option<Rc<[u8]>>,
     reply: Option<MessageId>,
-    /// What that reply means, if this is one attempt of a request with a key.
+    /// How the reply ended this attempt, if the request has an idempotency key.
     ending: Option<Ending>,
 }
 
@@ -261,7 +261,7 @@ impl Histories {
         Some(step)
     }
 
-    /// Without a model, every history is.
+    /// Whether a history is linearizable. Without a model, every history is.
     pub(super) fn is_linearizable(&self, id: HistoryId) -> bool {
         !self.all[id.index()].linearizations.is_empty()
     }
@@ -279,8 +279,8 @@ impl Histories {
         &self.history(id).events
     }
 
-    /// Returns the requests and replies of a history in the order of the latter, if it has more than the `known` ones
-    /// of the history before it.
+    /// Returns the requests and replies of a history, ordered by their replies, if it has more than the `known` ones of the
+    /// preceding history.
     pub(super) fn events_after(&self, id: HistoryId, known: &[MessageId]) -> Option<Vec<MessageId>> {
         if let Tracking::Events(_) = self.tracking {
             return (self.events(id) != known).then(|| self.events(id).to_vec());
@@ -335,8 +335,8 @@ impl Histories {
         (self.scripts.len() - self.scenarios..self.scripts.len()).contains(&client.index())
     }
 
-    /// Whether a scenario has given up, or waits for a reply that a fault may have taken. Without a fault, it is the nodes that
-    /// keep it waiting.
+    /// Whether a scenario has given up, or waits for a reply that a fault may have destroyed. A scenario that waits without a
+    /// fault does not count, since the nodes are to blame for that.
     pub(super) fn is_scenario_cut_short(&self, id: HistoryId, is_disturbed: bool) -> bool {
         self.clients().filter(|client| self.is_scenario(*client)).any(|client| {
             let script = self.scripts[client.index()].state(self.history(id).clients[client.index()].script);
@@ -405,7 +405,8 @@ impl Histories {
         &self.all[id.index()].history
     }
 
-    /// Returns the states of a script in all histories. Its table also has some that were only tried.
+    /// Returns the states that a client's script has in any history. The script's table of local steps also has states that were
+    /// only tried.
     fn script_states(&self, client: ClientIndex) -> impl Iterator<Item = &LocalState> {
         let ids = self.all.iter().map(move |entry| entry.history.clients[client.index()].script);
         ids.map(move |id| self.scripts[client.index()].state(id))

@@ -108,8 +108,8 @@ impl Histories {
         replies
     }
 
-    /// Returns for each history whether it is one of these, or can follow one. Its own operations do not tell, since it may stand
-    /// for other histories.
+    /// Returns for each history whether it is in `pending` or can follow one that is. A history's own operations do not show
+    /// this, since it may represent other, equivalent histories.
     fn reachable_from(&self, mut pending: Vec<HistoryId>) -> Vec<bool> {
         let by_requests =
             self.after_addition.iter().chain(&self.after_request).map(|((from, _), to)| (*from, *to));

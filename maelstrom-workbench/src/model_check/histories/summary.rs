@@ -14,7 +14,7 @@ pub(super) struct Summaries {
     pub(super) ids: FastMap<Digest, HistoryId>,
     /// The bound on the operations of clients without a script.
     max_operations: usize,
-    /// Whether nothing distinguishes between these clients, or between the ids of their requests.
+    /// Whether the clients without a script are interchangeable, and so are the ids of their requests.
     has_anonymous_clients: bool,
 }
 

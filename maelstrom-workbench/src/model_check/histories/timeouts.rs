@@ -55,7 +55,8 @@ impl Histories {
         self.is_scenario(client) && timeouts.count() >= MAX_TIMEOUTS
     }
 
-    /// Returns how long a scenario waits for its call. `None` if it has several, whose times can't be told apart.
+    /// Returns the timeout of a scenario's open call. Returns `None` if it has several open calls, whose timeouts can't be
+    /// distinguished.
     pub(in crate::model_check) fn call_timeout(
         &self,
         id: HistoryId,
@@ -68,7 +69,8 @@ impl Histories {
         self.scripts[client.index()].state(state.script).timer.filter(|_| has_one_call)
     }
 
-    /// Whether a timeout would show anything of a script that waiting for ever does not.
+    /// Whether it is worth letting this call time out: the script then sends another request, or is a scenario that does not give
+    /// up.
     pub(in crate::model_check) fn goes_on_after(
         &mut self,
         id: HistoryId,

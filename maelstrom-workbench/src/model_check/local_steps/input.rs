@@ -33,7 +33,7 @@ pub(crate) enum Cause {
         nanos: u64,
     },
     Join(InitId),
-    /// Any other change of a node.
+    /// A node change other than a join.
     Change(NodeChange),
 }
 
@@ -48,7 +48,7 @@ impl Input {
         Self::of(Cause::Wait { nanos: u64::try_from(time.as_nanos()).unwrap_or(u64::MAX) })
     }
 
-    /// `firing` is for [`Cause::Timers`].
+    /// Converts this input to the event that the participant gets. `firing` applies only to [`Cause::Timers`].
     pub(super) fn event(self, firing: Firing, messages: &Messages) -> StepInput<'_> {
         match self.cause {
             Cause::Start => StepInput::Start,
@@ -65,7 +65,7 @@ impl Input {
     }
 }
 
-/// One word, since most of a search is looking up steps.
+/// Hashes the input as a single `u64`, since a search spends most of its time looking up steps.
 impl Hash for Input {
     #[inline]
     fn hash<H: Hasher>(&self, hasher: &mut H) {

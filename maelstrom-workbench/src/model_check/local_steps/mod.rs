@@ -41,7 +41,7 @@ const MAX_FINDINGS: usize = 10;
 /// Creates a participant that has not started.
 type Factory = Box<dyn Fn() -> Box<dyn Participant>>;
 
-/// Which states are one state.
+/// When two states of a participant are treated as the same state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Merging {
     /// States with the same fingerprint, whatever the time. This is sound until a clock is read.
@@ -59,20 +59,21 @@ pub(super) struct LocalSteps {
     states: Vec<LocalState>,
     by_identity: FastMap<Digest, LocalStateId>,
     steps: FastMap<Edge, LocalStep>,
-    /// The messages of all steps, one step after the other.
+    /// The messages that the steps have sent, concatenated. Each step refers to a range of this list.
     sent: Vec<MessageId>,
     /// The timers after the steps that change them, if delays are bounded.
     timers: Vec<Box<[PendingTimer]>>,
     /// The steps to a state that was known by another path.
     merges: Vec<Edge>,
     views: Views,
-    /// The steps with a reply that nobody awaits, by the id of its request. Its content makes no difference.
+    /// The steps that deliver a reply which the node no longer awaits, by state and request id. The reply's content makes no
+    /// difference.
     late_replies: FastMap<(LocalStateId, u64), LocalStep>,
     pool: Pool,
     uncached: Option<UncachedRun>,
     output: Output,
     pub(super) observed: Observed,
-    /// What a node could not read without that being a bug, by its cause.
+    /// The data that a node could not deserialize, where that is not a bug, by cause.
     pub(super) findings: BTreeMap<String, Finding>,
     /// The errors of a node in steps without findings.
     pub(super) unseen: UnseenErrors,
@@ -85,10 +86,11 @@ pub(super) struct LocalSteps {
 pub(super) struct Observed {
     /// The number of executed steps, including repeated ones.
     pub(super) steps: usize,
-    /// Whether it sent something else when its inputs were repeated.
+    /// Whether the participant sent different messages when its inputs were repeated.
     pub(super) has_diverged: bool,
     pub(super) has_read_clock: bool,
-    /// Whether it has read its clock for a message. With free clocks, no time passes at a node while it waits for one.
+    /// Whether the participant has read its clock while handling a message. With independent clocks, no time passes at a node
+    /// while it waits for a message.
     pub(super) has_read_stopped_clock: bool,
     pub(super) has_drawn: bool,
     pub(super) may_have_jitter: bool,
@@ -97,9 +99,9 @@ pub(super) struct Observed {
     pub(super) has_continued: bool,
     /// Whether a step has stored something, and sent messages that had to wait for that.
     pub(super) has_stored_and_sent: bool,
-    /// Whether its handshake has taken more than the step in which it started.
+    /// Whether the participant's handshake has taken more than the step in which it started.
     pub(super) has_started_slowly: bool,
-    /// The first version that has hidden a state, which was then kept apart.
+    /// The first version of the node that was found to hide state from its fingerprint. That state was then not merged.
     pub(super) hidden_version: Option<usize>,
     /// Whether states were merged by fingerprints that need not be exact.
     pub(super) has_inexact_merges: bool,
@@ -110,23 +112,23 @@ pub(super) struct LocalState {
     /// The step that first led here. `None` before the start.
     reached_by: Option<Edge>,
     timers_fired: u8,
-    /// Covers the messages of that step.
+    /// A hash of the messages sent by the step that first led here.
     output: Digest,
-    /// `None` if the state is merged with no other.
+    /// The hash by which equal states are merged, or `None` if this state is merged with no other.
     identity: Option<Digest>,
-    /// Covers what a task can read in the next step.
+    /// A hash of what a task can read in the next step.
     readable: Digest,
-    /// The states of an uncached run have none.
+    /// The state's view: the node's fields and storage, without tasks and timers. The states of an uncached run have none.
     view: ViewId,
     /// Whether the view is certain to cover all fields.
     is_exact: bool,
     /// See [`Participant::awaited_replies`].
     awaited_replies: Option<Box<[u64]>>,
-    /// The time until its next timer fires.
+    /// The time until the participant's next timer fires.
     pub(super) timer: Option<Duration>,
     /// The bug that the participant showed in the step that led here.
     pub(super) failure: Option<Rc<Failure>>,
-    /// Whether it is a client whose script has reached its end, without an error.
+    /// Whether the participant is a client whose script has reached its end without an error.
     pub(super) is_finished: bool,
     /// The part of the handshake that a node has yet to answer.
     pub(super) unanswered: Option<Stage>,
@@ -146,18 +148,18 @@ pub(super) struct LocalStep {
     pub(super) to: LocalStateId,
     sent_start: u32,
     sent_end: u32,
-    /// The number of outcomes that its cause can have.
+    /// The number of random outcomes that the step's input can have.
     pub(super) outcomes: u16,
     pub(super) timers_fired: u8,
-    /// Whether its messages leave only when the disk has what it has stored.
+    /// Whether the step's messages are sent only after its writes have reached the disk.
     pub(super) waits_for_disk: bool,
     pub(super) has_read_clock: bool,
-    /// The position of its timers in the table, from 1, if it has changed them.
+    /// The position, counted from 1, of the step's pending timers in `LocalSteps::timers`, if the step has changed them.
     timers: Option<NonZeroU32>,
     elapsed_nanos: u64,
 }
 
-/// A participant that executes every step of a single run, past the table.
+/// A participant that executes every step of a single run, bypassing the cache of local steps.
 struct UncachedRun {
     participant: Box<dyn Participant>,
     states_before: usize,
@@ -217,7 +219,7 @@ impl LocalSteps {
         Some(&self.timers[step.timers?.get() as usize - 1])
     }
 
-    /// Returns a state in which a property sees the same as in this one.
+    /// Returns a representative state that looks the same to properties as the state `id`.
     #[inline]
     pub(super) fn as_seen(&self, id: LocalStateId) -> LocalStateId {
         let state = self.state(id);
@@ -228,7 +230,7 @@ impl LocalSteps {
         self.merges.len()
     }
 
-    /// Returns a step, which is executed if it is new.
+    /// Returns the step from a state with an input. Executes the step unless it is cached.
     #[inline]
     pub(super) fn step(&mut self, from: LocalStateId, input: Input, messages: &mut Messages) -> LocalStep {
         let edge = Edge { from, input };
@@ -431,8 +433,8 @@ impl LocalSteps {
         Executed { state, view: fingerprint.and_then(|it| it.view), sent, waits_for_disk, timers, report }
     }
 
-    /// Returns a participant in a state. It is taken from there or from the nearest state before it, so that
-    /// following a long path of known steps costs each of them once.
+    /// Returns a running participant in the state `id`. Takes it from the pool in that state or in the nearest earlier one, and
+    /// replays the remaining inputs. So following a long path of known steps executes each only once.
     fn obtain(&mut self, id: LocalStateId, messages: &Messages) -> Box<dyn Participant> {
         let mut from = id;
         let participant = loop {
@@ -475,8 +477,8 @@ impl LocalSteps {
         participant
     }
 
-    /// Returns the name of a step, which the tasks in it take on. It leaves out timers and other tasks, or
-    /// states would rarely be equal.
+    /// Returns a hash of a step's input and of the readable state before it, which identifies the tasks that run in the step. It
+    /// leaves out timers and other tasks, or states would rarely be equal.
     fn name_of(&self, edge: Edge) -> Digest {
         // Both fire the same timer first, and a task is told of the events in its step.
         let cause = if edge.input.cause == Cause::NextTimer { Cause::Timers } else { edge.input.cause };
@@ -515,7 +517,7 @@ impl LocalSteps {
 }
 
 impl LocalState {
-    /// Whether a step that changes nothing can be told from others.
+    /// Whether the state has a fingerprint, so that a step which changes nothing can be recognised.
     #[inline]
     pub(super) fn is_compared(&self) -> bool {
         self.identity.is_some()

@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// A probe ends after this many steps without a merge that no other has taken.
+/// The number of consecutive steps without a newly tested merge after which a probe ends.
 const MAX_STEPS_WITHOUT_NEWS: usize = 12;
 
 /// The probes of one table.
@@ -24,12 +24,12 @@ pub(crate) struct Probes {
     /// The inputs of the known steps.
     inputs: FastMap<LocalStateId, Vec<Input>>,
     untaken: FastSet<Edge>,
-    /// The merges before this position have been taken.
+    /// The index in the table's list of merges before which all merges have been probed.
     next: usize,
     random: Stream,
 }
 
-/// States that were merged behave differently.
+/// The error that merged states behave differently, so their fingerprint omits some state.
 pub(crate) struct HiddenState;
 
 impl Probes {
@@ -51,7 +51,7 @@ impl Probes {
         self.untaken.len()
     }
 
-    /// Makes a probe from the first merge that none has taken, or else from any.
+    /// Runs one probe, starting at the first merge that no probe has tested, or else at a random merge.
     pub(crate) fn make(
         &mut self,
         table: &mut LocalSteps,
@@ -92,7 +92,7 @@ impl Probes {
         (!merges.is_empty()).then(|| self.random.one_of(merges))
     }
 
-    /// Prefers merges that no probe has taken.
+    /// Picks a random known step from a state. Prefers merges that no probe has tested.
     fn next_edge(&mut self, from: LocalStateId) -> Option<Edge> {
         let inputs = self.inputs.get(&from)?;
         let (before, after) = inputs.split_at(self.random.index(inputs.len()));

@@ -20,7 +20,7 @@ impl LocalSteps {
         self.steps.keys().filter_map(|edge| self.request_in(*edge, messages))
     }
 
-    /// Returns each reply with its request, unless another node has got that.
+    /// Returns each reply that the node has sent, with its request. The request is `None` if another node received it.
     pub(crate) fn replies<'t>(
         &'t self,
         messages: &'t Messages,

@@ -19,12 +19,12 @@ pub(super) struct Views {
     /// The steps that have only read their view.
     reads: FastMap<Delivery, LocalStep>,
     is_inert: FastMap<Delivery, bool>,
-    /// The deliveries that have to be inert, since they are inert in an earlier view.
+    /// The deliveries that have yet to be verified as inert (changing nothing), because they are inert in an earlier view.
     unverified: Vec<Delivery>,
 }
 
 struct View {
-    /// The first of its states.
+    /// The first state that had this view.
     example: LocalStateId,
     successors: Vec<ViewId>,
     inert: Vec<MessageId>,
@@ -43,7 +43,7 @@ pub(crate) enum Verified {
 }
 
 impl Views {
-    /// Returns the view of a new state. One without a digest shares it with no other.
+    /// Returns the id of a new state's view. A state without a digest gets a view of its own.
     pub(super) fn intern(&mut self, digest: Option<Digest>, state: LocalStateId) -> ViewId {
         let new = ViewId::new(self.all.len());
         let id = digest.map_or(new, |digest| *self.ids.entry(digest).or_insert(new));
@@ -115,7 +115,8 @@ impl LocalSteps {
         Some(if stays_inert { Verified::StaysInert } else { Verified::Revives(message) })
     }
 
-    /// Returns the step, if it has only read the same view in another state.
+    /// Returns the result of a step without executing it, if the same message was handled read-only in another state with the
+    /// same view.
     pub(super) fn known_read(&self, edge: Edge, messages: &Messages) -> Option<LocalStep> {
         let read = self.views.reads.get(&self.delivery(edge, messages)?)?;
         Some(LocalStep { to: edge.from, ..*read })
@@ -126,7 +127,8 @@ impl LocalSteps {
         self.views.reads.extend(self.delivery(edge, messages).map(|delivery| (delivery, step)));
     }
 
-    /// Leaves out replies, since what they do depends on the waiting tasks.
+    /// Returns the view and the message of a step that delivers a message. Returns `None` for replies, since their effect depends
+    /// on the waiting tasks.
     fn delivery(&self, edge: Edge, messages: &Messages) -> Option<Delivery> {
         let Cause::Message(message) = edge.input.cause else { return None };
         messages

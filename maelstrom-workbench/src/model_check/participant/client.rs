@@ -23,11 +23,11 @@ use crate::{
 pub(crate) struct RunningClient {
     engine: Engine<Caller>,
     script: Script,
-    /// `None` when the script has ended.
+    /// The running script, or `None` when it has ended.
     future: Option<ScriptFuture>,
     /// The error that has ended the script.
     error: Option<Rc<ScenarioError>>,
-    /// One-way messages don't count.
+    /// The number of requests that the client has sent, not counting one-way messages.
     requests: usize,
     replies: usize,
 }

@@ -27,7 +27,7 @@ impl Fired {
         &self.handlers
     }
 
-    /// Describes it after the name of the node, if anything has happened: ``handles the event `tick` ``.
+    /// Describes what the timers did, if anything, as text that follows the node's name: ``handles the event `tick` ``.
     pub(crate) fn describe(&self) -> Option<String> {
         let timeouts = format!("times out ({})", self.timeouts.join("; "));
         let handlers = format!("handles {}", format::list(&self.handlers, "and"));

@@ -37,7 +37,8 @@ use crate::{
 };
 
 pub(super) trait Participant {
-    /// Performs a step, and replaces `output`. `name` covers the event, and what could be read before it.
+    /// Performs a step, and replaces `output` with the step's output. `name` is a hash of the event and of the state that was
+    /// readable before it.
     fn step(
         &mut self,
         name: Digest,
@@ -51,32 +52,33 @@ pub(super) trait Participant {
         StepReport::default()
     }
 
-    /// Returns what a node could not read in the last step, and may have got over.
+    /// Returns the data that a node could not deserialize in the last step, and may have tolerated.
     fn findings(&self) -> &[Finding] {
         &[]
     }
 
-    /// Returns what the last step has left unchecked.
+    /// Returns warnings about what the last step has left unchecked.
     fn warnings(&self) -> &[String] {
         &[]
     }
 
-    /// Returns `None` if its state can't be seen. Then its past inputs identify the state.
+    /// Returns a fingerprint of the participant's state, or `None` if that state can't be inspected. Its past inputs then
+    /// identify the state.
     fn fingerprint(&mut self) -> Option<Fingerprint> {
         None
     }
 
-    /// Returns the workload's operation whose request it sent last.
+    /// Returns the workload's operation whose request this client sent last.
     fn operation(&self) -> Option<&Op> {
         None
     }
 
-    /// Whether it is a client whose script has reached its end, without an error.
+    /// Whether the participant is a client whose script has reached its end without an error.
     fn is_finished(&self) -> bool {
         false
     }
 
-    /// Returns the time until its next timer fires.
+    /// Returns the time until the participant's next timer fires.
     fn timer(&self) -> Option<Duration> {
         None
     }
@@ -86,7 +88,7 @@ pub(super) trait Participant {
         Vec::new()
     }
 
-    /// Returns the same if its last step has changed them, and if delays are bounded.
+    /// Returns a node's pending timers and sleeps, if its last step has changed them and delays are bounded.
     fn changed_timers(&self) -> Option<&[PendingTimer]> {
         None
     }
@@ -111,7 +113,7 @@ pub(super) trait Participant {
         None
     }
 
-    /// Whether it keeps threads, as an intercepted node does, and this process has too many.
+    /// Whether the participant holds threads, as an intercepted node does, and this process has too many threads.
     fn is_short_of_threads(&self) -> bool {
         false
     }
@@ -131,7 +133,8 @@ pub(crate) struct Shown {
     pub(crate) fired: Fired,
 }
 
-/// `[n0: leader]`, as in the story of a timed run. It has one line, since `in_order` would take a second one for a step.
+/// Formats a node's status as in the story of a timed run: `[n0: leader]`. The text is a single line, since `in_order` would
+/// parse a second line as a step.
 pub(super) fn describe_status(node: &str, status: &str) -> String {
     format!("[{node}: {}]", status.replace(char::is_control, " "))
 }
@@ -152,7 +155,7 @@ pub(super) enum StepInput<'l> {
     Start,
     /// A spare node starts, with this `init`.
     Join(&'l Arc<str>),
-    /// Any other change of a node.
+    /// A node change other than a join.
     Change(NodeChange),
     Message(&'l Arc<str>),
     /// A call of a client times out, with this error.
@@ -165,10 +168,9 @@ pub(super) enum StepInput<'l> {
 /// How many timers fire in a step.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Firing {
-    /// Until one sends a message or changes the state. A recurring timer that does nothing is not worth a
-    /// step.
+    /// Timers fire until one sends a message or changes the state. A recurring timer that does nothing is not worth a step.
     UntilEffect,
-    /// As many as when the step was first executed, which saves comparing states.
+    /// As many timers fire as when the step was first executed, which saves comparing states.
     Exactly(u8),
 }
 
@@ -176,7 +178,7 @@ pub(super) enum Firing {
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct StepReport {
-    /// The number of outcomes that its event can have.
+    /// The number of random outcomes that the step's event can have.
     pub(super) outcomes: u16,
     pub(super) timers_fired: u8,
     /// How far the participant's clock has advanced.
@@ -184,30 +186,30 @@ pub(super) struct StepReport {
     pub(super) uses: StepUses,
     pub(super) may_have_jitter: bool,
     pub(super) may_know_clients: bool,
-    /// Whether it has used nothing but its input and the node's [view](Fingerprint::view).
+    /// Whether the step has used nothing but its input and the node's [view](Fingerprint::view).
     pub(super) is_self_contained: bool,
-    /// Whether it went on with what a handler had left for later, but without a delay.
+    /// Whether the step also ran work that a handler had deferred without a delay.
     pub(super) has_continued: bool,
-    /// The version of the node, if a fingerprint after it has found that the node hides its state.
+    /// The node's version, if the fingerprint after the step has found that the node hides some of its state.
     pub(super) hidden_version: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Fingerprint {
-    /// Covers all that decides what the participant does next, except for its clock.
+    /// A hash of all that determines what the participant does next, except for its clock.
     pub(super) identity: Digest,
     pub(super) clock: Digest,
-    /// Covers what a task can read: a node's fields and its storage.
+    /// A hash of what a task can read: a node's fields and its storage.
     pub(super) readable: Digest,
-    /// Covers what a handler or a property sees of a node: the identity without tasks and timers.
+    /// A hash of what a handler or a property sees of a node: like `identity`, but without tasks and timers.
     pub(super) view: Option<Digest>,
-    /// Whether it is certain to cover all fields.
+    /// Whether the fingerprint is certain to cover all fields of the node.
     pub(super) is_exact: bool,
 }
 
 /// A bug that a participant showed in a step.
 pub(crate) enum Failure {
-    /// A handler panicked, for example.
+    /// The node's engine has reported a failure, such as a panic in a handler.
     Engine(engine::Failure),
     /// A node's process can't be driven any more.
     Process(io::Error),
@@ -220,7 +222,7 @@ pub(crate) enum Failure {
     },
     ScenarioFailed(Rc<ScenarioError>),
     SetupFailed(String),
-    /// `?` has passed on that a node did not serve a request, or may not have.
+    /// The scenario has returned an error, as with `?`, which says that a node did not serve a request, or may not have.
     ScenarioGaveUp(Rc<ScenarioError>),
     ScriptPanicked {
         script: ScriptKind,
@@ -241,7 +243,8 @@ impl Failure {
         }
     }
 
-    /// Whether it makes a trace invalid, given whether a fault or a timer has disturbed that.
+    /// Whether this failure makes a trace a counterexample. `is_disturbed` says whether a fault or a timer has occurred in the
+    /// trace.
     pub(super) fn is_witness(&self, is_disturbed: bool) -> bool {
         match self {
             Self::ScriptBlocked(_) => false,

@@ -260,8 +260,8 @@ impl<M: Model> Receiver for ModelNode<M> {
     }
 }
 
-/// Looks for an operation that the model refuses as the node did, and that changes the model all the same. The checker has
-/// left it out, so it would blame a node that does what its model does.
+/// Looks for an operation that the model refuses as the node did, but that still changes the model's state. The checker leaves
+/// refused operations out, so it would blame a node that behaves exactly like its model.
 fn refusal_with_effect(
     history: &History,
     independent_by: Option<&str>,

@@ -332,8 +332,9 @@ impl<'a> Arguments<'a> {
         Some(known)
     }
 
-    /// Sometimes returns a value that the node made in the call that is followed up, whatever its name. So the `code` of `invite`
-    /// gets to the `invitation` of `join`. Once that has succeeded, the field takes no other part of a reply in this way.
+    /// Sometimes returns a value that the node generated in the call that is being followed up, although its name does not match
+    /// the field. This is how the `code` returned by `invite` reaches the `invitation` of `join`. Once that has succeeded, the
+    /// field takes no other part of a reply in this way.
     fn by_other_name(&mut self, name: Name, shape: &Shape) -> Option<&'a Known> {
         let source = self.source.filter(|_| self.is_follow_up && self.random.coin())?;
 

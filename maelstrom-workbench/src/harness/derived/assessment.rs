@@ -27,7 +27,7 @@ const MAX_REPLY_CHARS: usize = 200;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assessment {
-    /// Why the verdict is unknown. A cause comes before what follows from it.
+    /// The reasons why the verdict is unknown. A cause comes before its consequences.
     pub(crate) causes: Vec<String>,
     /// The warnings, each with the first seed that shows it, or with `None` if it is about all runs.
     pub(crate) warnings: Vec<(String, Option<u64>)>,
@@ -131,7 +131,7 @@ impl Assessor<'_> {
         self.outcomes.has(name, Fact::FailedUnseen) && !self.outcomes.has(name, Fact::Succeeded)
     }
 
-    /// Whether the errors of an event are shown anyway.
+    /// Whether another warning already reports the errors of the event with this name.
     fn has_other_warning(&self, name: &str) -> bool {
         self.has_always_failed(name)
             || self.outcomes.has(name, Fact::Crashed)
@@ -301,7 +301,7 @@ impl Assessor<'_> {
         Some(format!("{lack}. {}", self.remedy(handler, calls)))
     }
 
-    /// Describes how a handler has refused every call by the value of its reply (such as `false`), if it has.
+    /// Returns a description if all replies of a handler were negative or empty, such as `false` or `None`.
     fn refusal_by_value(&self, handler: &Handler, successes: &Successes) -> Option<String> {
         let has = |fact| self.outcomes.has(&handler.kind, fact);
 
@@ -365,7 +365,7 @@ impl Assessor<'_> {
         }
     }
 
-    /// Whether a handler never succeeded for a cause that is not the state of the node.
+    /// Whether a handler has never succeeded, for a reason other than the node's state, so that the test needs a hint for it.
     fn needs_hint(&self, handler: &Handler) -> bool {
         let calls =
             self.outcomes.calls.get(&handler.kind).filter(|_| !self.outcomes.has_succeeded(&handler.kind));

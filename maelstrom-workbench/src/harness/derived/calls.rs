@@ -42,7 +42,7 @@ pub(crate) struct Caller {
 pub(crate) struct Call {
     pub(crate) number: u64,
     pub(crate) kind: String,
-    /// An object, with links.
+    /// The fields of the request, as a JSON object that may contain links to earlier replies.
     pub(crate) fields: Value,
 }
 
@@ -205,7 +205,8 @@ fn worker_of(call: u64) -> usize {
     usize::try_from(call).unwrap_or(usize::MAX)
 }
 
-/// Returns how likely a handler is called next. A follow-up has the values of its `source`.
+/// Returns the weight with which a handler is chosen for the next call. For a follow-up, `source` has the values of the earlier
+/// call.
 fn weight(handler: &Handler, source: Option<&[Known]>, counts: &BTreeMap<Words, Counts>) -> f64 {
     let usual = weight_of_kind(handler.is_read());
     let Some(source) = source else { return usual };

@@ -43,7 +43,7 @@ impl Vocabulary {
         (!self.of_clients.contains(&hash)).then_some(hash)
     }
 
-    /// Returns the hash of a value's form.
+    /// Hashes the form of a value: its structure, flags, the signs of its integers and the node's own words, but no other data.
     pub(crate) fn form(&self, value: &Value) -> u64 {
         match value {
             Value::Null => 1,

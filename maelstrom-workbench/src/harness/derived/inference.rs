@@ -282,7 +282,7 @@ fn entries<'v>(fields: &'v [(&str, Value)]) -> Vec<(Input<'v>, Input<'v>)> {
     fields.iter().map(|(name, value)| (Input::Key(name), Input::Value(value))).collect()
 }
 
-/// Reads a struct that has a field and its duplicate after the `earlier` fields.
+/// Lets a struct's type read an object in which `key` occurs twice, after the `earlier` fields.
 fn read_twice(
     earlier: &[(&str, Value)],
     key: Input<'_>,

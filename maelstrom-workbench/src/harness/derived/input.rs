@@ -59,7 +59,8 @@ pub(crate) enum Asked {
 }
 
 impl<'v> parameters::Input<'v> for Input<'v> {
-    /// Only the inference of a shape needs copies. It asks a type the same questions in each run, so their number is bounded.
+    /// Returns a leaked `'static` copy of this input, from a cache. Only shape inference needs such copies. It gives a type the
+    /// same inputs in each run, so their number is bounded.
     fn into_static(self) -> impl Deserializer<'static, Error = Refusal> {
         static COPIES: Mutex<BTreeMap<String, Input<'static>>> = Mutex::new(BTreeMap::new());
 

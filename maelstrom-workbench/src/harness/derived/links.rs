@@ -55,7 +55,7 @@ impl Replies {
         stale.map(|(path, _)| format!("it takes `{path}` from a reply that has no such value")).collect()
     }
 
-    /// Makes a worker's operation ready to be sent, if it is a numbered call.
+    /// Prepares a worker's operation for sending, if it is a numbered call: removes its number and resolves its links.
     pub(crate) fn resolve(&mut self, worker: usize, op: &mut Op) {
         self.open.remove(&worker);
 

@@ -10,11 +10,11 @@ const MAX_CALLS: usize = 48;
 /// The number of values that are taken from one reply, and the length of a text among them.
 const MAX_VALUES: usize = 24;
 const MAX_TEXT_BYTES: usize = 1_024;
-/// The factors by which a call's priority falls, since its values get stale, and may lead nowhere.
+/// The factors by which an earlier call's priority for follow-ups falls, since its values get stale and may lead nowhere.
 const PRIORITY_AFTER_NEW_CALL: f64 = 0.85;
 const PRIORITY_AFTER_FOLLOW_UP: f64 = 0.75;
 
-/// A number or a text of a call.
+/// A number or a text from the request or the reply of an earlier call, which later calls can reuse.
 #[derive(Clone, Debug)]
 pub(crate) struct Known {
     pub(crate) name: Words,

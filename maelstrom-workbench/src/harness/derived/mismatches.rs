@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) struct CallMismatch {
     pub(crate) text: String,
-    /// Whether the type refuses only this value. The load itself sometimes draws such a value.
+    /// Whether the mismatch is only that the type refuses this particular value. The load itself sometimes draws such a value.
     pub(crate) is_of_value: bool,
 }
 

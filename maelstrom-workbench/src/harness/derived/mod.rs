@@ -137,7 +137,7 @@ impl DerivedLoad {
         self.handlers().any(|handler| handler.kind == kind && handler.message.handled.reply.is_none())
     }
 
-    /// Whether each change of the node shows in its durable fields.
+    /// Whether all of the node's state is in its durable fields, so that each change shows there.
     fn stores_all(&self) -> bool {
         let node = self.node.declared();
         node.is_atomic && !node.has_volatile_anywhere()

@@ -128,7 +128,7 @@ impl Style {
         }
     }
 
-    /// Returns one of the few texts that this run uses of a list.
+    /// Draws a text from a list. Each run uses only a few of the list's texts for a field.
     pub(super) fn one_of<'t>(&self, name: Name, texts: &'t [String], random: &mut Stream) -> &'t str {
         &texts[(self.choice(name.text, texts.len()) + random.index(self.pool)) % texts.len()]
     }

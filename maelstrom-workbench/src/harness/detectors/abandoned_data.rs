@@ -20,7 +20,8 @@ pub(crate) struct DataOwners {
 }
 
 impl DataOwners {
-    /// Adds a failure to the output of this version for the data that it abandons. Returns warnings of what it may abandon.
+    /// Adds a failure to the output of this version for the stored data that an upgrade to it abandons. Returns warnings about
+    /// the data that it may abandon.
     pub(crate) fn check(&mut self, version: usize, output: &mut Output) -> Vec<String> {
         let (mut failures, mut warnings) = (Vec::new(), Vec::new());
 

@@ -64,7 +64,7 @@ impl TimerFindings {
         }
     }
 
-    /// Replaces what a run says about durable timers.
+    /// Replaces a run's warnings about durable timers, and its record of the timers that succeeded, by these findings.
     pub(crate) fn write_to(&self, run: &mut Run) {
         run.succeeded_timers.clone_from(&self.succeeded);
         run.retain_warnings(|warning| !matches!(warning.kind, DiagnosticKind::Timer { .. }));

@@ -16,7 +16,7 @@ use crate::{
 /// What the steps of a run's faults have hit. The network knows which of them have hit a message.
 #[derive(Debug, Default)]
 pub(crate) struct FaultEffects {
-    /// The nodes that each kind has hit, or a link of which it has blocked.
+    /// The nodes that each kind of fault has hit, directly or by blocking one of their links.
     hit: BTreeSet<(FaultKind, usize)>,
     /// The kinds of the steps that have hit no node, each with the nodes that it named.
     missed: BTreeSet<(FaultKind, Vec<usize>)>,

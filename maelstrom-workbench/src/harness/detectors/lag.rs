@@ -125,7 +125,8 @@ impl Lag {
         self.starved.as_ref().filter(|(time, _)| is_much(*time, run))
     }
 
-    /// Returns the warning for a run of this length, if it fell behind. Takes the times for which its clients have waited.
+    /// Returns the warning for a run of this length, if it fell behind real time. `waits` are the times for which its clients
+    /// have waited.
     pub(crate) fn warning(&self, run: Duration, waits: &[Duration]) -> Option<String> {
         let own = self.delays_since(Duration::ZERO);
         let of_clients = Delays::of(waits.iter().copied());

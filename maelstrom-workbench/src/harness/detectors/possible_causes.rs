@@ -185,8 +185,9 @@ impl Observations {
         causes
     }
 
-    /// Returns the nodes that have not sent messages of some type since their restart, though most others of their role have,
-    /// and not only to this one. They are in the order of restarts, up to a time. Only nodes count that are still `running`.
+    /// Finds the restarted nodes that have stopped sending some type of message: most other nodes of their role have sent it
+    /// since the restart, and not only to the restarted node. The results are in the order of the restarts, up to `until`. Only
+    /// nodes that are still `running` count.
     fn silent_since_restart(
         &self,
         nodes: &[String],

@@ -297,7 +297,8 @@ impl Outcomes {
         }
     }
 
-    /// Whether a node has served side by side with another: both began before any timeout, and the other one did not just take over.
+    /// Whether this node has served requests concurrently with another node: both began before any timeout, and the other one did
+    /// not just take over.
     fn has_shared(&self, node: usize) -> bool {
         let Some(&(first, last)) = self.served.get(&node) else { return false };
         let is_early = |invocation| self.first_timeout.is_none_or(|timeout| invocation < timeout);

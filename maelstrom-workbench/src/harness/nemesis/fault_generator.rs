@@ -78,8 +78,9 @@ impl FaultGenerator {
         self
     }
 
-    /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left, also a
-    /// kill that only waits for nodes to recover: if its time were certain, the event before it would get the blame.
+    /// Reseeds all draws after the time `now`. The time of the next step is drawn again from the times that are still possible.
+    /// That includes a kill that only waits for nodes to recover: if its time were certain, the event before it would get the
+    /// blame.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
         self.times.redraw(seed);
         self.kinds.redraw(seed);
@@ -188,7 +189,7 @@ impl FaultGenerator {
         Some(fault)
     }
 
-    /// Draws a fault of links until it blocks one between members, if the cluster has such a link.
+    /// Draws a fault of links, repeating the draw until it blocks a link between members, if the cluster has such a link.
     fn blocking(&mut self, roster: &Roster, draw: impl Fn(&mut Stream) -> Fault) -> Fault {
         let has_link = roster.members().count() > 1
             && roster.members().any(|node| roster.has_role(node, self.nemesis.role));

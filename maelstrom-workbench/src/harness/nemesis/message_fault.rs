@@ -11,7 +11,8 @@ use crate::{Value, base::history::nanos::nanos};
 /// How many faults a summary lists; earlier ones are counted.
 const MAX_LISTED: usize = 4;
 
-/// How much earlier than its message a fault begins to wait, at most. In a smaller run the message may come early.
+/// The maximum time by which a fault begins to wait before its message was originally sent. In a shrunk run the message may come
+/// earlier.
 const MAX_LEAD: Duration = Duration::from_millis(50);
 
 /// A fault of one message between nodes, or between a node and a service.
@@ -74,8 +75,8 @@ impl MessageFault {
         Self { from: from.into(), to: to.into(), kind: kind.into(), skip: 0, fate }
     }
 
-    /// Returns when a fault begins to wait for a message. That is midway from the `previous` one of its link and kind, which allows the most
-    /// change in the times of both.
+    /// Returns the time at which a fault begins to wait for a message that was `sent`. That is midway since the `previous`
+    /// message of the same link and kind, which tolerates the most change in the times of both, but at most `MAX_LEAD` early.
     pub(crate) fn start_of_wait(sent: Duration, previous: Duration) -> Duration {
         sent.saturating_sub(MAX_LEAD.min(sent.saturating_sub(previous) / 2))
     }
@@ -148,7 +149,7 @@ impl Fate {
         }
     }
 
-    /// The fault of all links that does the same at random.
+    /// Returns the kind of link fault that has the same effect on random messages.
     pub(super) fn link_fault(self) -> LinkFaultKind {
         match self {
             Self::Drop => LinkFaultKind::Loss,

@@ -104,7 +104,7 @@ impl Fault {
         self.kind().is_lasting() && !matches!(self, Self::End(_) | Self::Message(_))
     }
 
-    /// Returns a beginning with new numbers of nodes, and without the nodes that have none.
+    /// Returns this beginning of a fault with its nodes renumbered, leaving out the nodes for which `number` returns `None`.
     pub(crate) fn renumbered(&self, number: &dyn Fn(usize) -> Option<usize>) -> Self {
         let nodes =
             |nodes: &[usize]| -> Vec<usize> { nodes.iter().filter_map(|node| number(*node)).collect() };

@@ -19,7 +19,7 @@ const YEAR: u64 = 365 * DAY;
 const LONGEST_JUMPS: [u64; 4] = [100, 10_000, 1_000_000, 100_000_000];
 /// The longest jump of a run is halved up to this many times.
 const MAX_HALVINGS: u64 = 8;
-/// Each run multiplies the interval by one of these, or has only the final jumps.
+/// The choices for a run's factor of the interval between jumps. With `None`, the run has only the final jumps.
 const INTERVAL_FACTORS: [Option<u32>; 4] = [None, Some(6), Some(2), Some(1)];
 /// No jump is drawn after this many seconds of them, so that a Unix time still fits a `u32`.
 const MAX_DRAWN: u64 = 50 * YEAR;

@@ -21,9 +21,9 @@ const MAX_WHOLE_CHARS: usize = 200;
 const MAX_CHARS: usize = 500;
 /// The maximum length of an abridged text, even if all of it differs between nodes.
 const MAX_DIFFERING_CHARS: usize = 2_000;
-/// The length of a value within a text that is shown whole.
+/// The maximum length of a nested value that is shown without abridgement.
 const MAX_VALUE_CHARS: usize = 60;
-/// The number of entries of a collection that conflict with another node's, and the number of its other entries.
+/// The maximum numbers of a collection's entries that are shown: those that conflict with another node's, and the others.
 const MAX_CONFLICTS: usize = 6;
 const MAX_ENTRIES: usize = 3;
 /// The maximum depth of nested brackets that is parsed. Each level takes a pass over its text.

@@ -48,7 +48,7 @@ impl Replicas {
         Self(groups.into_iter().map(|(nodes, replica)| Group { nodes, replica: Box::new(replica) }).collect())
     }
 
-    /// Says which nodes differ, and then in a line each how. `None` if all are equal.
+    /// Describes which nodes' replicas differ, followed by lines that say how. Returns `None` if all are equal.
     fn difference(mut self) -> Option<String> {
         self.0.compact_sort_by_key(|group| Reverse(group.nodes.len()));
         let (most, others) = self.0.split_first().filter(|(_, others)| !others.is_empty())?;

@@ -117,7 +117,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// Notes the items that only the node on one side has.
+    /// Adds a sentence about the items that only the node on this `side` has.
     fn add_lack(&mut self, path: &[&str], side: usize, own: &[&str]) {
         if own.is_empty() {
             return;

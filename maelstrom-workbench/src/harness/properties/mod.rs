@@ -101,7 +101,7 @@ struct Watched {
     holds: bool,
     /// Whether a reachability property has held, and was false when it was last evaluated.
     has_lapsed: bool,
-    /// The values that the property [reported](with_values) when it was last evaluated.
+    /// The values that the property [reported](with_values) when it was last evaluated, or else the states of the nodes.
     values: Option<String>,
     /// The violation to report if this liveness property, which has stopped holding, does not hold again.
     lapse: Option<PropertyViolation>,
@@ -171,7 +171,8 @@ impl Monitor {
         self.watched.iter().any(|watched| watched.property.sees_cluster)
     }
 
-    /// Whether there is an invariant, a reachability property that has not held yet, or replicas that have not differed yet.
+    /// Whether each state has to be observed: there is an invariant or an assumption, a reachability property that has not held
+    /// yet, or replicas that have not differed yet.
     pub(crate) fn needs_every_state(&self) -> bool {
         self.watched.iter().any(|watched| match watched.property.when {
             When::Always | When::Assumed => true,
@@ -370,7 +371,7 @@ impl Watched {
         }
     }
 
-    /// Returns whether it holds, or `None` if this snapshot can't tell.
+    /// Evaluates the property. Returns whether it holds, or `None` if that can't be decided from this snapshot.
     fn evaluate(
         &mut self,
         snapshot: &ClusterSnapshot<'_>,
@@ -413,7 +414,8 @@ impl Watched {
         memory.has_read_time.set(false);
     }
 
-    /// Compares the replicas. Before the end that only serves to see them differ once, so that copying them costs little.
+    /// Compares the replicas. Before the end, they are only compared until they have differed once, so that copying them costs
+    /// little.
     fn compare(
         &mut self,
         snapshot: &ClusterSnapshot<'_>,

@@ -55,7 +55,7 @@ pub(crate) struct TrafficWatch {
 }
 
 impl QuietTime {
-    /// Returns why a pass shows little or nothing, if so.
+    /// Returns the warnings that explain why passing this check proves little or nothing, if that is so.
     pub(crate) fn warnings(self, has_traffic: bool) -> impl Iterator<Item = String> {
         let length = self.until.saturating_sub(self.from);
         let is_short = length < self.from;

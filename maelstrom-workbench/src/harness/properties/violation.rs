@@ -72,7 +72,7 @@ pub(super) enum ViolationKind {
         when: When,
         location: Box<str>,
         message: Box<str>,
-        /// The members that were not among the states that it got.
+        /// The members whose states the property did not get, because they were not up.
         unseen: Vec<String>,
     },
 }
@@ -193,7 +193,7 @@ impl PropertyViolation {
     }
 }
 
-/// For invariants and for traces, whose texts have no time.
+/// Formats a violation of an invariant or in a trace, whose text has no time.
 impl fmt::Display for PropertyViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.describe(HistoryClock::default()))

@@ -54,10 +54,10 @@ pub(super) fn minorities(run: &Run, faults: &[FaultWindows], until: u64) -> Vec<
     activities
 }
 
-/// Returns the members on one side of a partition of whose role most members are on the other.
+/// Returns the members on one `side` of a partition whose role has its majority on the other side.
 ///
-/// There are none if this side has most members of any role. Those may be the ones that have to agree, as the stores
-/// behind proxies are.
+/// Returns no members if this side has the majority of any role. That role may be the one that has to agree, as the stores behind
+/// proxies are.
 fn outvoted<'m>(side: &[String], other_side: &[String], members: &[&'m String]) -> Vec<&'m String> {
     let has_majority = |side: &[String], node: &str| {
         let role = intended_role(node);
@@ -98,7 +98,7 @@ fn activity(run: &Run, nodes: &[&String], time: &RangeInclusive<u64>) -> Option<
     Some(MinorityActivity { nodes, operations, start: *time.start(), end: *time.end() })
 }
 
-/// Whether a reply claims something of the data, as "no such key" does, too.
+/// Whether a reply reveals something about the data: a success, or an error such as "no such key".
 fn tells_state(completion: &Operation) -> bool {
     completion.kind == Kind::Ok || completion.error_name().is_some_and(is_error_about_state)
 }

@@ -30,7 +30,7 @@ impl Run {
         self
     }
 
-    /// Restores the kinds of the reasons in a folder that was stored without kinds, and so calls all sentences findings.
+    /// Restores the kinds of reasons that were read from a folder stored without kinds, in which every reason is a `Finding`.
     #[doc(hidden)]
     pub fn read_back_reasons(&self, reasons: Vec<Reason>) -> Vec<Reason> {
         let changes: Vec<String> = self.faults.changes.iter().map(ToString::to_string).collect();

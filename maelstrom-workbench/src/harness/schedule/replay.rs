@@ -128,7 +128,8 @@ impl ScheduleReplay<'_> {
         Ok((schedule, warnings))
     }
 
-    /// Applies a step to the members and their versions. Returns what about it does not fit them.
+    /// Applies a step to the roster of members and versions. Returns a description of why the step does not fit the roster, if it
+    /// doesn't.
     fn follow(&self, action: &Scheduled, roster: &mut Roster) -> Option<String> {
         let fault = match action {
             Scheduled::Fault(fault) => fault,

@@ -50,7 +50,7 @@ struct Walk<'s> {
     hit: BTreeMap<FaultKind, BTreeSet<usize>>,
     /// The kinds of faults that block links now.
     blocking: BTreeSet<FaultKind>,
-    /// The calm time since a node was last down, if one was.
+    /// The time with all nodes up and connected since a node was last down. `None` if no node has been down.
     calm: Option<Duration>,
     /// When a node last restarted or joined, if one has.
     last_start: Option<Duration>,

@@ -136,7 +136,8 @@ impl Tolerance {
         }
     }
 
-    /// Returns the faults that a run may have while its messages are up to so late. A hold would add to their lateness.
+    /// Returns the faults that a run may have while its messages are delayed by up to `lateness`. Holds are left out, since they
+    /// would add to that delay.
     pub(crate) fn faults_beside_late_messages(&self, lateness: Duration) -> impl Iterator<Item = Nemesis> {
         // A calm recovery begins only when the messages from before it have arrived.
         let wait = if self.calm_recovery().is_some() { lateness + LATE_PERIOD } else { Duration::ZERO };
@@ -153,8 +154,8 @@ impl Tolerance {
         self.calm_recovery().map(|calm| calm.saturating_sub(LATE_PERIOD))
     }
 
-    /// Whether every link may be slower than the test says. That adds to each hold, and other faults multiply it, so
-    /// it takes a test that bounds no delay more tightly than the default does.
+    /// Whether a search may raise the latency of every link above the test's. That adds to each hold, and other faults multiply
+    /// it, so it is allowed only if the test bounds no delay more tightly than the default does.
     pub(crate) fn allows_more_latency(&self) -> bool {
         let unbounded = Nemesis::holds().max_length();
         let is_general = |holds: &Nemesis| holds.aimed_at().is_none();

@@ -128,7 +128,7 @@ impl LoopDetector {
         hops.find_map(|(hop, line)| Some(self.chains.route(&self.chains.cycle_before(hop)?, line, network)))
     }
 
-    /// Returns a warning about a run that has ended, if its messages would not have stopped.
+    /// Returns a warning if a finished run has message loops that would not have stopped.
     pub(crate) fn warning(&self, run: &Run, network: &Network) -> Option<String> {
         let mut survivors = Survivors::of(&self.chains, network);
         if survivors.heads.is_empty() {
@@ -284,7 +284,7 @@ impl<'w> Survivors<'w> {
     }
 }
 
-/// Whether a chain loops, and not just because clients keep it busy, as they do a leader and its follower.
+/// Whether a chain loops by itself, rather than only because clients keep it busy, as they do with a leader and its follower.
 fn loops_by_itself(chains: &Chains, hop: &Hop) -> bool {
     let requests = chains.requests - hop.origin.requests;
     chains.cycle_near(hop).is_some_and(|cycle| cycle.len() > 2 || hop.depth / HOPS_PER_REQUEST >= requests)

@@ -67,7 +67,7 @@ impl Mistake {
         self.fix == other.fix && self.unanswered == other.unanswered
     }
 
-    /// Whether it explains why the set-up failed, or why a kind of operation never succeeded.
+    /// Whether this mistake explains why the set-up failed, or why a kind of operation never succeeded.
     fn is_fatal(&self, run: &Run, is_like_maelstrom: bool) -> bool {
         run.set_up_failed
             || !is_like_maelstrom && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))

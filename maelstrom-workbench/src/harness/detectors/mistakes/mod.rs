@@ -177,7 +177,8 @@ impl Mistakes {
         mistake::diagnostics(mistakes, run, is_like_maelstrom)
     }
 
-    /// Returns the nodes, and the types of requests, that were silent for longer than `timeout` in a run without faults.
+    /// Returns a problem for each node and each type of request that has given no reply for longer than `timeout`, in a run
+    /// without faults.
     pub(crate) fn silent(&self, now: Duration, timeout: Duration, nodes: &[String]) -> Vec<Diagnostic> {
         // Outside Maelstrom's workloads a request may rightly block, as one for a lock does.
         let sent_by = now.checked_sub(timeout).filter(|_| self.has_maelstroms_workload);

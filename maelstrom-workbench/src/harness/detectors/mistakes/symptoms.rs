@@ -13,7 +13,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct Unresponsive {
     pub(crate) node: usize,
-    /// The function of the last of these operations; `None` in the handshake.
+    /// The function (`f`) of the last operation that timed out, or `None` if the handshake did.
     pub(crate) f: Option<String>,
 }
 

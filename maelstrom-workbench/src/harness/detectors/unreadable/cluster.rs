@@ -22,7 +22,7 @@ use crate::{
 /// The number of causes of each severity that are reported. Names in a path can be data, so there may be any number.
 const MAX_CAUSES: usize = 10;
 
-/// The watches of a cluster's nodes, and what they have found.
+/// Watches all nodes of a cluster for messages and stored values that they can't read, and collects the findings.
 #[derive(Debug, Default)]
 pub(crate) struct Unreadable {
     /// The watch of each node. The list is empty if all nodes run the same version.
@@ -38,7 +38,7 @@ pub(crate) struct Unreadable {
 #[derive(Debug)]
 struct WatchedNode {
     watch: Watch,
-    /// Each start: the number of the network's next message then, and the node with its version.
+    /// For each start of the node, the id of the network's next message at that time, and the node with its version.
     starts: Vec<(u64, Peer)>,
 }
 

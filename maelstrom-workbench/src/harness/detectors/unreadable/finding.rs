@@ -133,7 +133,7 @@ impl Finding {
     }
 }
 
-/// The first line says what happened, and the second what to do.
+/// Formats a finding as two lines: what happened, and what to do.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} can't read ", self.reader)?;

@@ -22,8 +22,8 @@ use crate::{
 const MAX_HITS_OF_LASTING_FAULTS: usize = 4;
 
 impl Run {
-    /// Moves each delay to the arrival of its message, if the journal has that by the time `until`. A message that holds up its link
-    /// acts from the start, so it gets a second step.
+    /// Moves the entry of each delayed message to the time of its arrival, if the journal shows one by `until`. A message that
+    /// holds up its link has an effect from the start, so it keeps its entry and gets a second one for its arrival.
     pub(super) fn tell_arrivals(&self, faults: &mut Vec<ToldFault<'_>>, until: u64) {
         if self.faults.messages.is_empty() {
             return;
@@ -71,7 +71,8 @@ impl Run {
         }
     }
 
-    /// Returns the first one of each message that a lasting fault has stopped, duplicated or reordered, unless these are many.
+    /// Returns an entry for the first occurrence of each message that a lasting fault has stopped, duplicated or reordered,
+    /// unless there are many such messages.
     pub(super) fn hits_of_lasting_faults(&self) -> Vec<Entry> {
         let reordering = FaultKind::Messages(LinkFaultKind::Reorder);
         let has_reordering = self.faults.lasting.iter().any(|(_, fault)| fault.kind() == reordering);

@@ -142,7 +142,7 @@ impl Run {
         steps.into_iter().map(|step| Entry::new(step.time, step.text, step.target)).collect()
     }
 
-    /// Whether some steps have led to a failure. No step is to blame for a lack of evidence.
+    /// Whether the run has a failure that its steps can explain. No step is to blame for a lack of evidence.
     #[doc(hidden)]
     pub fn has_story(&self) -> bool {
         self.verdict() == Verdict::Invalid || self.discounted_problem().is_some() || self.has_failing_check()
@@ -200,8 +200,8 @@ impl Run {
         texts.iter().map(|lines| self.without_addresses_of_processes(&lines.join("\n"))).collect()
     }
 
-    /// Returns what is wrong in this run and not in its shrunk one, which keeps one failure: the first problem of
-    /// another kind, and the errors of functions that never succeeded.
+    /// Returns the failures of this run that its `shrunk` version lacks, since shrinking keeps only one failure: the first
+    /// problem of another kind, and the errors of functions that never succeeded.
     #[doc(hidden)]
     pub fn failures_beyond(&self, shrunk: &Self) -> Vec<String> {
         let problem = self.problems.iter().find(|problem| !shrunk.has_problem(&problem.kind));
@@ -218,7 +218,8 @@ impl Run {
         headline.into_iter().chain(unserved.iter().map(ToString::to_string)).collect()
     }
 
-    /// Shortens `` `add` from c7 `` to `` `add` ``, unless the steps call a client `c7`. Nodes write such texts, and know no processes.
+    /// Shortens `` `add` from c7 `` to `` `add` ``, unless the story also names a client `c7`. Nodes write such texts, and know
+    /// clients only by their addresses, not as processes.
     pub(crate) fn without_addresses_of_processes(&self, text: &str) -> String {
         let mut pieces = text.split("` from ");
         let mut shorter = pieces.next().unwrap_or_default().to_owned();

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::harness::checker::format;
 
-/// Steps that are closer, in ns, are one event, such as a kill and its restart.
+/// The maximum time between steps, in ns, at which they count as one event, such as a kill and its restart.
 const SAME_TIME: u64 = 2_000_000;
 /// However long a story is, it keeps this many operations, and this many steps of faults.
 const MIN_OPERATIONS: usize = 4;

@@ -72,18 +72,19 @@ pub type Checker = fn(&History, &Options) -> CheckResult;
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct Options {
-    /// Whether to answer exactly as Maelstrom does, with its verdicts and fields. There are warnings all the same.
+    /// Whether to return exactly Maelstrom's verdicts and result fields. Warnings are still reported.
     pub compat: bool,
-    /// The part of operations that has to succeed, for [`check_availability`].
+    /// The fraction of operations that has to succeed, for [`check_availability`].
     pub availability: Option<RequiredAvailability>,
     /// The models that transactions have to satisfy.
     pub consistency_models: ConsistencyModels,
     /// Whether the run was interrupted. Then a value that no client has read may merely not have been read yet, and what
     /// only the final operations could show is unknown.
     pub interrupted: bool,
-    /// Whether it is valid that no operation of a kind succeeds: a scenario checks by itself which ones have to.
+    /// Whether a history can be valid although no operation of some kind succeeds. Scenarios check for themselves which ones have
+    /// to.
     pub may_fail: bool,
-    /// Whether a history is unknown if it takes much longer to check for linearizability than to simulate.
+    /// Whether to give up, with an unknown verdict, if checking linearizability takes much longer than simulating the run.
     #[doc(hidden)]
     pub quick: bool,
 }
@@ -96,7 +97,7 @@ impl Options {
         self
     }
 
-    /// Sets the part of operations that has to succeed.
+    /// Sets the fraction of operations that has to succeed.
     #[must_use]
     pub fn availability(mut self, availability: Option<RequiredAvailability>) -> Self {
         self.availability = availability;

@@ -9,12 +9,12 @@ use super::Evidence;
 use crate::history::Operation;
 use crate::{Difference, Quirk, Value, checker::compact::CompactCollect};
 
-/// Whether a history is correct. The order is that of weight: of several verdicts the greatest counts.
+/// Whether a history is correct. Verdicts are ordered by severity, so that the greatest of several is the overall verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Verdict {
     /// No error was found. In JSON, `true`.
     Valid,
-    /// The history does not tell. In JSON, `"unknown"`.
+    /// The history does not show whether the system is correct. In JSON, `"unknown"`.
     Unknown,
     /// There is an error. In JSON, `false`.
     Invalid,
@@ -78,10 +78,10 @@ pub enum Cause {
     WrongReply,
     /// The checker needs a read that is marked as final, and none succeeded.
     NoFinalRead,
-    /// A share of the operations had to succeed, but not all. So no single one shows the failure.
+    /// Too small a fraction of the operations succeeded. Not all of them had to, so no single operation proves the failure.
     SmallShare,
-    /// The history has a result that no slow or late message explains, such as a value that nobody has sent. The checkers of
-    /// the challenges say so, since other failures may pass with more time.
+    /// The history has a result that no slow or late message explains, such as a value that nobody has sent. The checkers of the
+    /// challenges report this cause, since other failures may disappear if the run gets more time.
     Impossible,
     /// The history has no operations.
     NoOperations,
@@ -193,7 +193,7 @@ impl CheckResult {
         self
     }
 
-    /// Removes what it says of Maelstrom's verdict.
+    /// Removes the divergences, which say how Maelstrom's verdict would differ.
     #[cfg(feature = "edn")]
     pub(crate) fn clear_divergences(&mut self) {
         self.maelstrom_would.clear();
@@ -283,7 +283,7 @@ impl CheckError {
         Self { text: text.into(), operation: Some(operation), fails_assertion: false }
     }
 
-    /// Marks it as a failed assertion of Maelstrom's checker. Unlike an exception, that ends Maelstrom's whole analysis.
+    /// Marks the error as a failed assertion of Maelstrom's checker. Unlike an exception, that ends Maelstrom's whole analysis.
     pub(super) fn into_assertion(self) -> Self {
         Self { fails_assertion: true, ..self }
     }
@@ -297,7 +297,8 @@ impl CheckError {
         Self::malformed(entry.index, format!("`{}` {verb} with {value}; expected {expected}", entry.f))
     }
 
-    /// Returns what to say of a result that is not understood, if the history is invalid without it.
+    /// Rephrases this error about a malformed result as the assumption that the operation's outcome is unknown. This is for a
+    /// history that is invalid even without that result.
     #[cfg(feature = "edn")]
     pub(crate) fn as_assumption(&self, history: &crate::history::History) -> String {
         let position = self.operation.and_then(|index| history.position(index));
@@ -328,7 +329,7 @@ impl<T: Into<String>> From<T> for CheckError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Warning {
-    /// Why it does not see the error.
+    /// The quirk because of which Maelstrom's checker misses the error.
     pub quirk: Quirk,
     /// Describes the first case.
     pub text: String,

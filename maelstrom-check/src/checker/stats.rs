@@ -12,8 +12,9 @@ use crate::{
 /// Functions that need not succeed.
 const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
 
-/// Counts completions, in all and by function. Invalid if some function never succeeded, but for `crash` and
-/// `debug-topic-partitions`, and unless operations [may fail](Options::may_fail); unknown instead if the run was interrupted.
+/// Counts completions, in total and by function. The history is invalid if some function never succeeded, or unknown if the run
+/// was also interrupted. `crash` and `debug-topic-partitions` are exempt, and so are all functions if operations [may
+/// fail](Options::may_fail).
 ///
 /// This is Maelstrom's rule. Without [`Options::compat`], a run keeps these counts, but needs a wrong reply to be invalid.
 pub fn check_stats(history: &History, options: &Options) -> CheckResult {

@@ -13,7 +13,7 @@ pub(super) fn error(line: usize) -> ReadError {
     ReadError::new(line, text)
 }
 
-/// Whether EDN or JSON has a code outside its strings.
+/// Whether EDN or JSON text has a colour code outside its strings.
 pub(super) fn are_outside_strings(text: &[u8]) -> bool {
     let mut letters = text.iter().copied().map(char::from);
     let mut is_in_string = false;
@@ -29,7 +29,7 @@ pub(super) fn are_outside_strings(text: &[u8]) -> bool {
     false
 }
 
-/// Whether the beginning of a code was read as a part of a keyword, a symbol or a number.
+/// Whether the beginning of a colour code was parsed as part of a keyword, a symbol or a number.
 pub(super) fn are_in_token(form: &Form) -> bool {
     matches!(form, Form::Keyword(_) | Form::Literal(_) | Form::Odd(_)) && form.to_string().contains(ESCAPE)
 }

@@ -24,7 +24,7 @@ type Fields = BTreeMap<String, Value>;
 
 /// An entry as a file has it.
 pub(super) enum Entry {
-    /// With all usual fields and no others.
+    /// An entry that has all the usual fields and no others, and so is already parsed.
     Complete(Operation),
     Fields(Value),
 }
@@ -44,9 +44,10 @@ pub(super) struct Entries {
     pub(super) out_of_order: Option<usize>,
     /// The greatest time of a client's entry.
     pub(super) latest: u64,
-    /// Whether the file ends within a number of its last entry. Only a text has no bracket after that.
+    /// Whether the file ends within a number of its last entry, which may be truncated. This can only happen in the text format,
+    /// where no bracket closes an entry.
     pub(super) may_be_cut_off: bool,
-    /// Whether no entry has a process, as in Elle's examples. Then all are of one.
+    /// Whether no entry has a process, as in Elle's examples. Then all entries belong to process 0.
     lacks_processes: bool,
     pub(super) edn: edn::Values,
     budget: Budget,
@@ -218,7 +219,8 @@ impl Entries {
         }
     }
 
-    /// Gives the last entry, which did not succeed, the arguments of its invocation if it has nothing or its error for a value.
+    /// Replaces the value of the last entry, which did not succeed, by the arguments of its invocation if that value is null or
+    /// an error text. The text becomes the entry's error, unless it has one.
     fn repeat_arguments(&mut self) {
         let last = self.history.len() - 1;
         let Some(invoked) = self.history.other_half(last) else { return };
@@ -237,7 +239,8 @@ impl Entries {
     }
 }
 
-/// Makes an integer of an index, a time or a process such as `1000.0`. Spreadsheets write those, and so does pandas if a column has a gap.
+/// Converts an index, a time or a process such as `1000.0` to an integer. Spreadsheets write such floats, and so does pandas if a
+/// column has a gap.
 #[expect(clippy::cast_possible_truncation, reason = "the float is whole, and within the range")]
 fn convert_whole_floats(fields: &mut Fields) -> Result<(), String> {
     /// From 2^53 on, several integers share one float.
@@ -271,7 +274,7 @@ fn is_transaction(value: &Value) -> bool {
     value.as_list().is_some_and(|steps| steps.iter().all(is_step))
 }
 
-/// Fails if a field is missing, and another has nearly its name. Any other name is a test's own.
+/// Fails if a field is missing and another field's name looks like a misspelling of it. Other unknown fields are allowed.
 fn check_spelling(fields: &Fields) -> Result<(), String> {
     for name in fields.keys().filter(|name| !FIELDS.contains(&name.as_str())) {
         let plain = name.trim().trim_start_matches(':').to_ascii_lowercase();

@@ -35,7 +35,8 @@ pub(super) struct Run {
 }
 
 impl Run {
-    /// Returns what the folder of a history file says of its run. Nothing, if the file has a name of its owner's choice.
+    /// Reads the workload and the command line of a run from the folder of its history file. Returns `None` if the file does not
+    /// have one of the standard names.
     pub(super) fn of(file: &Path) -> Option<Self> {
         let name = file.file_name()?.to_str()?;
         if !HISTORY_FILES.contains(&name.strip_suffix(".gz").unwrap_or(name)) {

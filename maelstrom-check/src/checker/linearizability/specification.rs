@@ -90,7 +90,7 @@ pub(super) trait Specification: Sized {
         false
     }
 
-    /// What would have been legal in one of these states: `its value could only be 1`.
+    /// Describes what would have been legal in any of these states: `its value could only be 1`.
     fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String;
 
     /// Why a call is not legal in a state: `it has read 2, and the value is 1`.

@@ -36,7 +36,7 @@ pub struct UncomparedErrors {
 }
 
 impl Refusal {
-    /// Returns `None` if the answer to this type of request is not an error.
+    /// Returns the refusal in an answer to this type of request, or `None` if the answer is not an error.
     pub fn new(request: &str, answer: &Answer) -> Option<Self> {
         Self::of(request, answer.borrowed())
     }
@@ -83,7 +83,7 @@ impl UncomparedErrors {
         note(&mut self.of_nodes, request, answer.borrowed());
     }
 
-    /// Notes that a node has given a refusal where the model can't have.
+    /// Records that a node returned a refusal in a state in which the model would not.
     pub fn add_unexplained(&mut self, refusal: Refusal) {
         self.unexplained.insert(refusal);
     }
@@ -93,13 +93,13 @@ impl UncomparedErrors {
         self.of_model.contains_key(refusal)
     }
 
-    /// Returns the refusals that both have given, and that pass in any state.
+    /// Returns the refusals that both a node and the model have returned, and that the checker accepts in any state.
     pub(super) fn shared(&self) -> Vec<Refusal> {
         let lenient = self.of_nodes.keys().filter(|refusal| !is_error_about_state(&refusal.error));
         lenient.filter(|refusal| self.is_of_model(refusal)).cloned().collect()
     }
 
-    /// Returns a sentence for each error of the model that a node may have got wrong without failing.
+    /// Returns a warning for each error of the model that a node may have returned wrongly without failing the check.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
 
@@ -122,8 +122,9 @@ impl UncomparedErrors {
         warnings
     }
 
-    /// A node that refuses too early keeps the model from the state in which it would refuse. So here the model gets the
-    /// refused requests too, and each of those also in its first state.
+    /// Replays the history's requests on the model to collect the errors that it returns. The refused requests are included,
+    /// since a node that refuses too early would keep the model from reaching the state in which it refuses. Each refused request
+    /// is also tried in the initial state.
     fn ask_model(&mut self, history: &History, start: Start<'_>, independent_by: Option<&str>) {
         let mut model = start();
         let mut states: BTreeMap<Option<&Value>, State> = BTreeMap::new();

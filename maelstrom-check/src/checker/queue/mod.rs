@@ -111,13 +111,14 @@ impl<'h> Findings<'h> {
             .assume(self.queue.odd_result.as_ref().map(|error| error.as_assumption(self.history)))
     }
 
-    /// Returns the missed elements, if they are more than indeterminate operations can have taken.
+    /// Returns the enqueues whose elements are certainly lost: all of `missed`, unless indeterminate operations can have taken
+    /// them all.
     fn lost(&self) -> &[Case<'h>] {
         let may_be_taken = self.queue.has_open_drain || self.missed.len() <= self.queue.open_dequeues;
         if may_be_taken { &[] } else { &self.missed }
     }
 
-    /// Explains the elements that came before their enqueue, in spite of its failure, and without any.
+    /// Explains the unexpected deliveries, by kind: before the element's enqueue began, after it failed, or without any enqueue.
     fn explain_unexpected(&self) -> impl Iterator<Item = (String, Evidence)> {
         let mut kinds: [Vec<Case<'h>>; 3] = Default::default();
         let [early, failed, invented] = &mut kinds;
@@ -179,7 +180,7 @@ impl<'h> Findings<'h> {
         Some((text, Evidence::of([enqueue.index, drain.index]).about(value).titled(headline)))
     }
 
-    /// Returns why a history without an anomaly does not show that the queue keeps its elements.
+    /// Returns why the verdict is unknown although there is no anomaly, or `None` if the history is valid.
     fn doubt(&self) -> Option<(String, Evidence)> {
         let (case @ (value, enqueue), reason) = match first(&self.missed) {
             Some(case) => (case, "an indeterminate dequeue or drain may have taken it"),

@@ -12,7 +12,7 @@ use crate::{
     history::{History, Kind, Operation},
 };
 
-/// What a history says of a queue.
+/// The operations of a queue's history, grouped by element.
 #[derive(Default)]
 pub(super) struct Queue<'h> {
     pub(super) elements: BTreeMap<&'h Value, Element<'h>>,
@@ -22,7 +22,7 @@ pub(super) struct Queue<'h> {
     pub(super) open_dequeues: usize,
     /// Whether a drain has an unknown outcome. It may have taken all elements.
     pub(super) has_open_drain: bool,
-    /// The first result that is not understood. With one, the history is not valid.
+    /// The error for the first result of an unexpected type. If there is one, the verdict can't be valid.
     pub(super) odd_result: Option<CheckError>,
 }
 
@@ -31,16 +31,16 @@ pub(super) struct Queue<'h> {
 pub(super) struct Element<'h> {
     /// The invocations of the enqueues that did not fail.
     pub(super) possible: Vec<&'h Operation>,
-    /// The completions of those that succeeded.
+    /// The completions of the enqueues that succeeded.
     pub(super) acknowledged: Vec<&'h Operation>,
-    /// The completions of those that failed.
+    /// The completions of the enqueues that failed.
     pub(super) failed: Vec<&'h Operation>,
     /// The completions of the dequeues and drains that returned it, once for each time.
     pub(super) deliveries: Vec<&'h Operation>,
 }
 
 impl<'h> Queue<'h> {
-    /// Fails if an operation has another shape.
+    /// Groups the operations of a history by element. Fails if an operation is malformed.
     pub(super) fn of(history: &'h History, keywords: &Keywords) -> Result<Self, CheckError> {
         let mut queue = Self::default();
 

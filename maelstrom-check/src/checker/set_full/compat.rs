@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl Element<'_> {
-    /// The outcome in Maelstrom.
+    /// Returns the element's outcome by Maelstrom's rule, which considers only the read that was invoked last.
     pub(super) fn outcome_by_last_read(&self) -> Outcome {
         // `None` is less than any position.
         if self.last_absent < self.last_present {

@@ -15,11 +15,11 @@ pub(super) struct Element<'h> {
     pub(super) value: &'h Value,
     /// The invocation of the last add. As in Maelstrom, nothing before it counts.
     added: usize,
-    /// The first completion that shows that it exists.
+    /// The first completion that shows that the element exists: a successful add, or a read that contains it.
     pub(super) known: Option<usize>,
     /// The invocation of the last read that contains it.
     pub(super) last_present: Option<usize>,
-    /// The invocation of the last read that does not.
+    /// The invocation of the last read that does not contain the element.
     pub(super) last_absent: Option<usize>,
     /// The invocation of the first add.
     first_added: usize,
@@ -50,7 +50,7 @@ impl Element<'_> {
         }
     }
 
-    /// Returns how long after the element was known the last read began that lacks it, or has it, in ms.
+    /// Returns the time in ms from when the element became known until the read at position `last` began.
     pub(super) fn latency(&self, history: &History, last: Option<usize>) -> u64 {
         let time = |position: usize| history.outline().operations()[position].time;
         let end = last.map_or(0, |last| time(last) + 1);
@@ -123,7 +123,7 @@ impl<'h> Elements<'h> {
         }
     }
 
-    /// Adds the reads, the one that was invoked last first.
+    /// Processes the reads, which are sorted from the last invoked to the first.
     ///
     /// So the first read that lacks an element is its last absent one, and later reads need not look for the element.
     /// Elements without such a read are listed, those that were added last first. A read visits those that were added before

@@ -78,7 +78,7 @@ impl UnexpectedElements {
     }
 }
 
-/// `value 7, which no client added, was read by process 2 at 10 ms`.
+/// Builds the finding for an unexpected value in a read: `value 7, which no client added, was read by process 2 at 10 ms`.
 fn finding(history: &History, read: usize, value: &Value, what: &str, count: usize) -> Finding {
     let read = &history.outline().operations()[read];
     let (process, at) = (history.describe_process(read.process), history.moment(read));
@@ -90,7 +90,7 @@ fn finding(history: &History, read: usize, value: &Value, what: &str, count: usi
     )
 }
 
-/// Returns the most frequent value, the first of several, and its count.
+/// Returns the most frequent value and its count. In a tie, returns the value that comes first.
 fn most_frequent(values: &[Value]) -> (&Value, usize) {
     let mut counts: HashMap<&Value, usize> = HashMap::new();
     for value in values {

@@ -35,8 +35,8 @@ pub(super) fn check(shape: Shape, history: &History, options: &Options) -> Check
     outcome.check_result(&cases, outcome.worst(&cases))
 }
 
-/// Returns the quirk by which Maelstrom's verdict can differ from ours, and how, if it can. `has_searched` says whether ours
-/// took a search for an order of writes.
+/// Returns the quirk because of which Maelstrom's verdict can differ from ours, with a description, or `None` if it can't differ.
+/// `has_searched` says whether our verdict needed a search for an order of writes.
 pub(super) fn cause_of_divergence(
     shape: Shape,
     options: &Options,

@@ -8,7 +8,7 @@ const MAX_WHOLE: usize = 8;
 /// How many elements are shown before the one that matters.
 const CONTEXT: usize = 2;
 
-/// The place of the last element of any list.
+/// A `focus` that selects the last element of a list, whatever its length.
 pub(super) const END: usize = usize::MAX;
 
 impl Transactions<'_> {

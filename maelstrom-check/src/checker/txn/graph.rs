@@ -121,7 +121,7 @@ impl Graph {
         self.rows.entries.len()
     }
 
-    /// Returns the graph with other relations for its edges.
+    /// Returns a copy of the graph in which `label` has been applied to the relations of each edge.
     pub(super) fn labelled(&self, label: impl Fn(u8) -> u8) -> Self {
         let mut graph = self.clone();
         graph.rows.entries.iter_mut().for_each(|(_, relations)| *relations = label(*relations));

@@ -79,7 +79,7 @@ struct Dependencies<'h> {
     source: Source,
 }
 
-/// What dependencies follow from.
+/// The data from which the dependencies were derived.
 enum Source {
     Lists(Lists),
     Registers {
@@ -90,7 +90,7 @@ enum Source {
 }
 
 impl Dependencies<'_> {
-    /// Whether Elle has no edges.
+    /// Whether Elle's dependency graph for this history would have no edges.
     fn is_empty_in_elle(&self) -> bool {
         let is_in_elle = |(from, to, relations): (u32, u32, u8)| {
             let [from, to] = [from, to].map(|entry| self.transactions.entry(entry));
@@ -115,7 +115,7 @@ impl Dependencies<'_> {
         external.happened.iter().any(|entry| self.transactions.entry(*entry).kind != Kind::Ok)
     }
 
-    /// Returns the one relation by which an edge with several counts.
+    /// Picks the single relation that classifies an edge with several relations.
     fn label(&self, relations: u8) -> u8 {
         // A transaction that overwrote the value of a register had read it, so that WW comes with WR.
         let is_list = self.transactions.shape.has_lists;
@@ -157,7 +157,8 @@ fn check(shape: Shape, history: &History, options: &Options) -> CheckResult {
     }))
 }
 
-/// Returns the case that is explained: the first of the worst anomaly. Of the cycles of a file, it is the shortest.
+/// Returns the case to explain: the first case of the worst anomaly. If that is a cycle in a history file, returns the shortest
+/// prohibited cycle that can be found instead.
 fn witness(analysis: &Analysis<'_>, outcome: &Outcome, options: &Options) -> Option<Witness> {
     let Analysis { cases, dependencies, .. } = analysis;
     let worst = outcome.worst(cases)?;

@@ -93,7 +93,8 @@ impl AnomalyCases {
     }
 }
 
-/// Adds the anomalies that lists and registers have in common. Dirty reads of some elements can be allowed.
+/// Finds the anomalies that lists and registers have in common. `is_allowed` selects the elements whose dirty reads are not
+/// anomalies.
 pub(super) fn common_anomalies(
     transactions: &Transactions<'_>,
     writers: &Writers,
@@ -120,7 +121,8 @@ pub(super) fn common_anomalies(
     }
 }
 
-/// Adds reads of elements whose transaction failed, or wrote something else to the key later. Some elements can be allowed.
+/// Finds reads of elements whose transaction failed (G1a), or wrote to the key again later (G1b). Skips the elements that
+/// `is_allowed` accepts.
 fn dirty_reads(
     transactions: &Transactions<'_>,
     writers: &Writers,
@@ -172,7 +174,7 @@ fn phantoms(transactions: &Transactions<'_>, writers: &Writers, cases: &mut Anom
     }
 }
 
-/// Adds the first read of a transaction that has what the transaction writes later.
+/// Reports the first read in a transaction that returns a value which the same transaction writes only later.
 fn future_read(transactions: &Transactions<'_>, entry: u32, cases: &mut AnomalyCases) {
     let mops = transactions.mops(entry);
     for (at, mop) in mops.iter().enumerate() {

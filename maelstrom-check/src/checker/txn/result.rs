@@ -26,7 +26,7 @@ const MAX_LISTED: usize = 1000;
 #[derive(Debug, Default)]
 pub(super) struct AnomalyCases {
     pub(super) by_anomaly: BTreeMap<Anomaly, Cases>,
-    /// Prohibited cycles that the result does not need, but that may be shorter than its own.
+    /// Further prohibited cycles. The result does not list them, but one may give a shorter explanation.
     pub(super) further: Vec<Witness>,
 }
 
@@ -49,14 +49,15 @@ pub(super) struct Witness {
 }
 
 impl Witness {
-    /// What makes it long: its cycle, and then all transactions that it names.
+    /// Returns the key by which the shortest witness is chosen: the length of its cycle, then the number of transactions that it
+    /// names.
     pub(super) fn length(&self) -> (usize, usize) {
         (cycle_length(&self.evidence), self.evidence.operations.len())
     }
 }
 
 impl AnomalyCases {
-    /// Counts a case if enough are listed already. Returns whether they are.
+    /// If the list of cases of this anomaly is full, counts one more case and returns `true`. Otherwise does nothing.
     pub(super) fn count_only(&mut self, anomaly: Anomaly) -> bool {
         let full = self.by_anomaly.get_mut(&anomaly).filter(|cases| cases.listed.len() == MAX_LISTED);
         full.map(|cases| cases.count += 1).is_some()
@@ -80,7 +81,7 @@ impl AnomalyCases {
         });
     }
 
-    /// Adds a case without a field.
+    /// Counts a case that has an explanation, but is not listed in the result.
     pub(super) fn add_unlisted(&mut self, anomaly: Anomaly, explain: impl FnOnce() -> String) {
         let cases = self.by_anomaly.entry(anomaly).or_default();
         cases.count += 1;
@@ -176,7 +177,7 @@ impl Outcome {
             .caused_by(cause)
     }
 
-    /// Returns the anomalies of which one is explained.
+    /// Returns the anomalies from which the one to explain is chosen.
     pub(super) fn candidates(&self) -> Anomalies {
         if self.bad.is_empty() { self.reported.clone() } else { &self.bad & &self.reported }
     }

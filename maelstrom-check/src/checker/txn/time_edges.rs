@@ -35,7 +35,8 @@ pub(super) fn add(
     Ok(())
 }
 
-/// Adds edges from every success to what began after it, but for those that follow from others.
+/// Adds a real-time edge from each successful transaction to those that began after it, omitting edges that follow by
+/// transitivity.
 fn realtime(transactions: &Transactions<'_>, edges: &mut Vec<Edge>) -> Result<(), CheckError> {
     // Successes without an edge to another success.
     let mut last: VecDeque<u32> = VecDeque::new();

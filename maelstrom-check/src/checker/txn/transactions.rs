@@ -11,7 +11,7 @@ use crate::{
 /// Marks a number that is missing.
 pub(super) const NONE: u32 = u32::MAX;
 
-/// The length of a transaction. Its operations are compared with each other.
+/// The maximum number of reads and writes in a transaction. It is limited because they are compared pairwise.
 const MAX_MOPS: usize = 10_000;
 
 /// Converts an index to a number.
@@ -36,7 +36,8 @@ pub(super) struct Shape {
 pub(super) struct Entry {
     pub(super) kind: Kind,
     pub(super) process: u64,
-    /// The entry of the completion, or of the invocation; [`NONE`] where an operation was never completed.
+    /// The other half of the operation: the completion of an invocation, or the reverse. [`NONE`] if the operation was never
+    /// completed.
     pub(super) other: u32,
     from: u32,
     to: u32,
@@ -78,7 +79,7 @@ impl Mop {
 pub(super) enum Seen {
     /// A list that does not exist, or an unknown result.
     Null,
-    /// A list, by the place of its elements.
+    /// A list, as the range of its elements in `Transactions::lists`.
     List { from: u32, len: u32 },
     /// The value of a register, which can be null.
     Value(u32),
@@ -99,7 +100,7 @@ pub(super) struct Transactions<'h> {
     /// Whether to judge them as Elle does.
     pub(super) compat: bool,
     /// The entries of the history, by position. A transaction is identified by its completion, or by its invocation if it has
-    /// none. The nemesis has entries without operations, as of transactions that failed.
+    /// none. Entries of the nemesis are stored as failed transactions without operations.
     pub(super) entries: Vec<Entry>,
     pub(super) keys: Vec<&'h Value>,
     pub(super) elements: Vec<Element<'h>>,
@@ -212,7 +213,8 @@ impl<'h> Transactions<'h> {
         }
     }
 
-    /// Returns `; see line 3 and line 9`, which leads to the first transactions that a text about a file is about.
+    /// Returns a reference such as `; see line 3 and line 9` to the first few of these transactions. The text is empty unless the
+    /// history is from a file.
     pub(super) fn see(&self, entries: impl IntoIterator<Item = u32>) -> String {
         const MAX_NAMED: usize = 3;
 

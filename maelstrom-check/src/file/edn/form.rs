@@ -14,14 +14,14 @@ pub(in crate::file) enum Form {
     Literal(String),
     /// A list or a vector.
     List(Vec<Form>),
-    /// Sorted.
+    /// A set, with its elements sorted.
     Set(Vec<Form>),
     Map(BTreeMap<Form, Form>),
     Tagged(Box<(String, Form)>),
     Odd(Box<Odd>),
 }
 
-/// Text whose end is clear, but not its value. It is an error only where a verdict depends on it.
+/// A form whose extent is clear, but whose value can't be parsed. It is an error only if a verdict depends on it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::file) struct Odd {
     pub(super) text: String,
@@ -38,7 +38,7 @@ impl Form {
         }
     }
 
-    /// Fails if any part of it is odd.
+    /// Fails if the form contains an `Odd` one, whose value could not be parsed.
     pub(in crate::file) fn check(&self) -> Result<(), ReadError> {
         match self {
             Self::Scalar(_) | Self::Keyword(_) | Self::String(_) | Self::Literal(_) => Ok(()),
@@ -49,7 +49,8 @@ impl Form {
         }
     }
 
-    /// Returns the nearest JSON, which different forms can share. It is for names, and for what is only shown.
+    /// Converts the form to the closest JSON value. Different forms can yield the same value, so this is only for names and for
+    /// values that are displayed but not compared.
     pub(super) fn into_plain(self) -> Value {
         match self {
             Self::Scalar(value) => value,
@@ -76,7 +77,7 @@ impl Form {
         }
     }
 
-    /// Returns the key that this one stands for in `#:namespace{…}`.
+    /// Qualifies this key of a namespaced map, `#:namespace{…}`, with the namespace.
     pub(super) fn within(self, namespace: &str) -> Self {
         let qualified = |name: String| match name.split_once('/') {
             Some(("_", bare)) => bare.to_owned(),
@@ -92,7 +93,7 @@ impl Form {
     }
 }
 
-/// As EDN. Different forms have different texts.
+/// Formats the form as EDN. Different forms have different texts.
 impl fmt::Display for Form {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

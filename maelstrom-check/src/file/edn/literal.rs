@@ -161,7 +161,7 @@ fn decimal(sign: &str, text: &str) -> Option<Form> {
     }))
 }
 
-/// Returns a time of RFC 3339, whose later parts may be left out, in UTC and with all parts.
+/// Normalises an RFC 3339 timestamp, whose trailing parts may be missing, to a complete one in UTC.
 fn instant(text: &str) -> Option<String> {
     const EARLIEST: &str = "0000-01-01T00:00:00";
     const MINUTES_PER_DAY: i32 = 24 * 60;

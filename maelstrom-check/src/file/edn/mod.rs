@@ -33,7 +33,7 @@ pub(super) fn form(input: &mut Input<'_>, budget: &Budget) -> Result<Form, ReadE
     Parser::new(input, budget).form(MAX_DEPTH)
 }
 
-/// Passes blanks, commas, comments, metadata and discarded forms. Returns the byte after them.
+/// Skips blanks, commas, comments, metadata and discarded forms. Returns the byte after them.
 pub(super) fn skip_blanks(input: &mut Input<'_>, budget: &Budget) -> Result<Option<u8>, ReadError> {
     Parser::new(input, budget).skip_blanks(MAX_DEPTH)
 }
@@ -162,7 +162,7 @@ impl<'p, 'r> Parser<'p, 'r> {
         })
     }
 
-    /// Passes the end of the collection that began on this line, if it comes next.
+    /// Consumes `closer`, the closing bracket of the collection that began on `line`, if it comes next. Returns whether it did.
     fn closes(&mut self, closer: u8, line: usize, depth: usize) -> Result<bool, ReadError> {
         let expected = char::from(closer);
 

@@ -19,19 +19,20 @@ use crate::{
     history::ReadError,
 };
 
-/// What the values of a file have been so far.
+/// Converts the EDN entries of one file to JSON. It remembers earlier values, so that different values stay different.
 #[derive(Default)]
 pub(in crate::file) struct Values {
     strings: Owners,
-    /// As keys, numbers and collections are strings too.
+    /// The texts that are in use as map keys. They are tracked separately, since numbers and collections also become strings as
+    /// keys.
     keys: Owners,
-    /// The address of each object of the JVM, by its class and text. All are hashes.
+    /// A map from the hash of a JVM object's class and text to the hash of its address.
     addresses: HashMap<u64, u64>,
     /// Whether something was written, so that reads return values and not the elements of a collection.
     has_registers: bool,
     /// Whether something was added without a key, so that `[1 #{2}]` is two elements, and not a key with its collection.
     lacks_keys: bool,
-    /// Only those of a queue are kept, since no other checker asks for the type of a value.
+    /// The strings that were keywords. They are recorded only for a queue, since no other checker asks for the type of a value.
     pub(in crate::file) keywords: Keywords,
     has_queue: bool,
     /// The line of the current entry.
@@ -107,7 +108,7 @@ impl Values {
         }
     }
 
-    /// `[:append 1 2]`, which begins with a name.
+    /// Converts a step of a transaction, such as `[:append 1 2]`, whose first element is a name.
     fn step(&mut self, form: Form) -> Result<Value, ReadError> {
         let Form::List(parts) = form else { return self.exact(form) };
 
@@ -118,7 +119,7 @@ impl Values {
         })
     }
 
-    /// The body of a reply, whose keys are names. Only its `echo` is read.
+    /// Converts the body of an `echo` reply. Only the field `echo` is converted exactly, since the checker compares no other.
     fn body(&mut self, forms: BTreeMap<Form, Form>) -> Result<Value, ReadError> {
         let mut fields = BTreeMap::new();
         for (key, form) in forms {
@@ -132,7 +133,7 @@ impl Values {
         Ok(Value::Object(fields))
     }
 
-    /// A collection, or a key and its collection.
+    /// Converts the result of a read: a collection, or a key and its collection.
     fn read(&mut self, form: Form) -> Result<Value, ReadError> {
         match form {
             Form::List(mut pair) if matches!(pair[..], [_, Form::Set(_)]) && !self.lacks_keys => {
@@ -143,7 +144,7 @@ impl Values {
         }
     }
 
-    /// Elements, which may be given as a set or as a vector.
+    /// Converts a collection of elements, which may be written as a set or as a vector.
     fn collection(&mut self, form: Form) -> Result<Value, ReadError> {
         let Form::Set(elements) = form else { return self.exact(form) };
 
@@ -196,7 +197,7 @@ impl Values {
         Ok(text)
     }
 
-    /// Fails if the text of a form does not tell which others it equals.
+    /// Fails if the text of a form is not enough to decide which other forms it equals.
     fn check_comparable(&mut self, form: &Form) -> Result<(), ReadError> {
         if let Some([class, address, text]) = object(form) {
             let address = hash(address.to_string());
@@ -244,12 +245,12 @@ impl Kind {
     }
 }
 
-/// The kind that had each text first. Hashes are enough: if two texts share one, the worst is a needless suffix.
+/// For the hash of each text, the kind of form that used the text first. A hash collision at worst adds a needless suffix.
 #[derive(Default)]
 struct Owners(HashMap<u64, Kind>);
 
 impl Owners {
-    /// Returns the string that stands for this text of this kind, and for nothing else.
+    /// Returns a string that is unique to this text and kind: the text itself, or with a suffix if another kind used it first.
     fn claim(&mut self, text: String, kind: Kind) -> String {
         let has_suffix = Kind::ALL.iter().any(|kind| text.ends_with(kind.suffix()));
         let is_owner = !has_suffix && *self.0.entry(hash(&text)).or_insert(kind) == kind;

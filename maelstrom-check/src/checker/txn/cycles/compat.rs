@@ -22,15 +22,15 @@ const RELATIONS: [u8; 5] = [WW, WR, RW, PROCESS, REALTIME];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
     None,
-    /// One.
+    /// Exactly one more RW edge is legal.
     Single,
-    /// One, not right after another.
+    /// An RW edge is legal next, but not two in a row.
     Free,
-    /// None right now.
+    /// The last edge was an RW edge, so the next one must not be.
     Taken,
 }
 
-/// The edges that a path can still take, and has to.
+/// The state of a path: which relations its next edges may have, and which it still needs.
 #[derive(Clone, Copy, Debug)]
 struct State {
     legal: u8,
@@ -122,7 +122,8 @@ fn hash(index: u64) -> u32 {
     hash ^ hash >> 7 ^ hash >> 4
 }
 
-/// Sorts keys as a hash trie lists them: by five bits of the hash at a time, with the keys that share theirs last.
+/// Sorts keys in the iteration order of a hash trie: by five bits of the hash at a time. At each level, keys that share those
+/// bits with another key come last.
 fn in_order<T: Copy>(keys: Vec<T>, shift: u32, hash: &impl Fn(&T) -> u32) -> Vec<T> {
     if keys.len() < 2 || shift >= 32 {
         return keys;
@@ -163,7 +164,7 @@ pub(super) fn search(
     Ok(None)
 }
 
-/// Searches all paths from one vertex, by length.
+/// Searches breadth-first for a cycle among all paths from one vertex.
 fn search_from(
     graph: &Ordered,
     indices: &[u64],

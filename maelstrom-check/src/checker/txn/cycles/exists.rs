@@ -11,9 +11,9 @@ use crate::checker::{
     },
 };
 
-/// A part of the dependency graph that has no cycles where a model holds.
+/// A subgraph of the dependency graph that has to be acyclic for a consistency model to hold.
 pub(in super::super) struct Acyclic {
-    /// The anomaly that there is one.
+    /// The anomaly that is reported if the subgraph has a cycle.
     pub(in super::super) anomaly: Anomaly,
     /// The relations of its edges.
     relations: u8,
@@ -25,7 +25,8 @@ const fn acyclic(anomaly: Anomaly, relations: u8, is_extended: bool) -> Acyclic 
     Acyclic { anomaly, relations, is_extended }
 }
 
-/// Sorted from weak to strong models, without time, with the order of processes, and with real time.
+/// The subgraph of each model, from weak to strong: first the models that ignore time, then those with process order, then those
+/// with real-time order.
 pub(in super::super) const ACYCLIC: [Acyclic; 13] = [
     acyclic(Pl1CycleExists, WW, false),
     acyclic(Pl2CycleExists, WW | WR, false),
@@ -48,7 +49,8 @@ impl Acyclic {
         prohibited_by(self.anomaly.model())
     }
 
-    /// Returns what an order of transactions has to respect where the model holds, if that is more than reads of writes.
+    /// Returns the isolation level that an order of transactions has to satisfy for the model to hold, or `None` if the model
+    /// ignores RW edges.
     pub(in super::super) fn isolation(&self) -> Option<Isolation> {
         let time = self.relations & (PROCESS | REALTIME);
         (self.is_extended || self.relations & RW != 0)

@@ -98,7 +98,7 @@ pub(in super::super) fn add_steps(
     cases.add(anomaly, field, explain);
 }
 
-/// Adds that there is a cycle among some transactions.
+/// Records that a strongly connected component contains a cycle, without naming the cycle.
 pub(super) fn add_existence(
     dependencies: &Dependencies<'_>,
     anomaly: Anomaly,
@@ -121,7 +121,7 @@ pub(super) fn add_existence(
     cases.add(anomaly, field, explain);
 }
 
-/// Adds that the search for a kind of cycle was stopped.
+/// Records that the search for a kind of cycle reached its limit.
 pub(super) fn add_timeout(sought: Anomaly, component: &[u32], cases: &mut AnomalyCases) {
     let field = || {
         Value::object([

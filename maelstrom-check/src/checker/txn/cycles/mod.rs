@@ -91,7 +91,7 @@ struct Component<'a, 'h> {
     graph: Graph,
     /// The graph with one relation for each edge.
     labelled: Graph,
-    /// The transactions.
+    /// The entry of the transaction at each vertex of `graph`.
     vertices: Vec<u32>,
 }
 
@@ -155,7 +155,8 @@ impl Component<'_, '_> {
     }
 }
 
-/// Returns the anomaly of a cycle, given the relations of its edges, and the one of time among them.
+/// Classifies a cycle by the relations of its edges. `time` is the time relation among them: `PROCESS`, `REALTIME`, or 0 for
+/// none.
 pub(super) fn name(labels: &[u8], time: u8) -> Anomaly {
     let is_adjacent = |at: usize| labels[at] == RW && labels[(at + 1) % labels.len()] == RW;
     let is_rw = |label: &&u8| **label == RW;

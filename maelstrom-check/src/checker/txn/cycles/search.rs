@@ -14,7 +14,7 @@ use crate::checker::{
     },
 };
 
-/// The kind of a cycle, but for time.
+/// The kind of a cycle by its data dependencies, ignoring process and real-time edges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Family {
     /// WW only.
@@ -53,14 +53,14 @@ impl Budget {
         Ok(())
     }
 
-    /// Takes a part of it, or what is left.
+    /// Splits off a budget of `steps`, or of all remaining steps if there are fewer.
     pub(super) fn grant(&mut self, steps: u64) -> Self {
         let granted = steps.min(self.0);
         self.0 -= granted;
         Self(granted)
     }
 
-    /// Adds the rest of a part.
+    /// Takes back the unused steps of a budget that `grant` returned.
     pub(super) fn give_back(&mut self, rest: Self) {
         self.0 += rest.0;
     }
@@ -76,7 +76,7 @@ pub(super) enum Outcome {
     Exhausted,
 }
 
-/// The edges that a path has had, as bits.
+/// Bit flags for the kinds of edges that a path has taken so far.
 type State = u8;
 const HAD_TIME: State = 1;
 const HAD_SECOND_RW: State = 2;
@@ -173,7 +173,7 @@ struct Search<'a> {
     components: Vec<u32>,
     /// For each vertex the states in which it was reached, as bits.
     reached: Vec<u16>,
-    /// The vertices that the breadth-first search reached, after the one that it searches for.
+    /// The queue of the breadth-first search. Its first entry is the vertex to which the path has to return.
     queue: Vec<Reached<State>>,
     budget: &'a mut Budget,
 }
@@ -186,8 +186,9 @@ pub(super) struct Reached<S> {
 }
 
 impl Search<'_> {
-    /// Whether a path can lead from one vertex to another, by their components. Component numbers fall along edges. If the
-    /// edge between them can also be elsewhere in the cycle, both have to be in one component.
+    /// Whether a path may lead from `from` back to `to`, judging by their strongly connected components, whose numbers never rise
+    /// along an edge. If the relation of the cycle's first edge may occur again in the cycle, both have to be in the same
+    /// component.
     fn may_return(&self, from: u32, to: u32) -> bool {
         let [from, to] = [from, to].map(|vertex| self.components[vertex as usize]);
         if self.kind.family == Family::Single { from >= to } else { from == to }

@@ -17,7 +17,7 @@ pub(super) struct Link {
     pub(super) label: u8,
 }
 
-/// Returns a cycle of the same anomaly, with some of these transactions.
+/// Shortens a cycle by skipping transactions that a process or real-time edge can bypass. The cycle still shows the same anomaly.
 pub(super) fn shorten(transactions: &Transactions<'_>, mut cycle: Vec<Link>) -> Vec<Link> {
     let place_of = |label| cycle.iter().position(|link| link.label == label);
     let Some(time) = [REALTIME, PROCESS].into_iter().find(|time| place_of(*time).is_some()) else {

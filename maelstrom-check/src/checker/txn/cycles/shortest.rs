@@ -14,7 +14,7 @@ use crate::checker::txn::{
     time_edges,
 };
 
-/// The number of paths grows exponentially with their length.
+/// The maximum length of a cycle that is searched for, since the number of paths grows exponentially with their length.
 const MAX_LENGTH: usize = 8;
 
 /// Returns a shortest prohibited cycle of fewer than `length` transactions, unless it takes too long to find.
@@ -46,7 +46,7 @@ pub(super) fn shorter_than(
 struct Search<'a, 'h> {
     dependencies: &'a Dependencies<'h>,
     prohibited: &'a Anomalies,
-    /// The relation of time that the models have, or 0.
+    /// The time relation that the consistency models constrain: `PROCESS`, `REALTIME`, or 0 for none.
     time: u8,
     components: Vec<u32>,
     path: Vec<Link>,
@@ -83,7 +83,8 @@ impl Search<'_, '_> {
         Ok(None)
     }
 
-    /// Ends the path with this transaction, if a dependency or time leads back to its start, and that is prohibited.
+    /// Tries to close the path with this transaction, by a dependency or a time edge back to the path's start. Returns the
+    /// anomaly if the resulting cycle is prohibited.
     fn close(&mut self, entry: u32) -> Option<Anomaly> {
         let Dependencies { transactions, graph, .. } = self.dependencies;
         let start = self.path[0].entry;

@@ -116,7 +116,8 @@ impl Lists {
     }
 }
 
-/// Returns a number for the state of a key: its last element, or one beyond all elements where it has none.
+/// Returns a number that identifies the state of a list: that of its `last` element, or for an empty list a number that is
+/// specific to the key and greater than that of any element.
 fn state(transactions: &Transactions<'_>, key: u32, last: Option<u32>) -> u32 {
     last.unwrap_or_else(|| number(transactions.elements.len()) + key)
 }

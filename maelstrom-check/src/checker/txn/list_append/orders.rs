@@ -27,8 +27,8 @@ pub(super) struct Orders {
 }
 
 impl Orders {
-    /// Finds the orders from the reads of some outcomes. If no element of a key was read, and only one was appended, the
-    /// order has that one.
+    /// Infers the order of each key from the transactions whose outcome `counts` accepts. If no element of a key was read, and
+    /// only one was appended, the order consists of that element.
     pub(super) fn new(transactions: &Transactions<'_>, counts: impl Fn(Kind) -> bool) -> Self {
         let mut longest: Vec<Seen> = vec![Seen::Null; transactions.keys.len()];
         let mut appends: Vec<(u32, u32)> = vec![(0, NONE); transactions.keys.len()];

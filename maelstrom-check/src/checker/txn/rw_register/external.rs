@@ -86,7 +86,7 @@ impl External {
     }
 }
 
-/// Returns for each element whether its reads show their writer.
+/// Returns for each element whether a read of it identifies its writer.
 ///
 /// They do not if a transaction of unknown outcome wrote the same value as another one, or if null was written, which is
 /// also the initial value. Elle ignores that. It is an error if two successful transactions wrote the same value.

@@ -17,7 +17,8 @@ use super::{
 };
 use crate::checker::CheckError;
 
-/// As for lists. `cases` have the replies that do not match their requests.
+/// Finds the anomalies that are not cycles. Returns the edges of the dependency graph, the data from which they were derived, and
+/// why Elle fails on the history, if it does. `cases` already holds the replies that do not match their requests.
 pub(super) fn analyse(
     transactions: &Transactions<'_>,
     cases: &mut AnomalyCases,

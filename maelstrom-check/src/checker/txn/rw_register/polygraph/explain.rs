@@ -27,7 +27,7 @@ const MAX_DEPTH: usize = 3;
 struct Hop {
     from: u32,
     to: u32,
-    /// The edge. `None` for a step in time.
+    /// The edge of the search that this step follows; `None` if it follows process or real-time order.
     edge: Option<u32>,
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Refuted {
     pub(super) cycle: Vec<u32>,
     /// The steps from each to the next.
     pub(super) steps: Vec<Step>,
-    /// The indices of other transactions that these name.
+    /// The indices of the transactions outside the cycle that the steps mention.
     pub(super) others: Vec<usize>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Refuted {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Paths {
     AsFound,
-    /// Without those that time bridges.
+    /// Omits the transactions that a process or real-time edge can bypass.
     Shortened,
 }
 

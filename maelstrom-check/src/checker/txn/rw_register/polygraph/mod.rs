@@ -33,17 +33,17 @@ use crate::{
 
 /// The events of a transaction, as vertices of a graph.
 mod event {
-    /// Returns the event at which it sees the writes of others.
+    /// Returns the event at which a transaction sees the writes of others.
     pub(super) fn start(transaction: u32) -> u32 {
         3 * transaction
     }
 
-    /// Returns the event at which others see its writes. Without snapshots that is its start.
+    /// Returns the event at which a transaction's writes become visible to others. Without snapshots, that is its start.
     pub(super) fn end(transaction: u32, is_snapshot: bool) -> u32 {
         3 * transaction + u32::from(is_snapshot)
     }
 
-    /// Returns the event of its completion.
+    /// Returns the event of a transaction's completion.
     pub(super) fn completion(transaction: u32) -> u32 {
         3 * transaction + 2
     }
@@ -81,15 +81,15 @@ struct Key {
     reads: Vec<(u32, u32)>,
 }
 
-/// The transactions that happened, numbered by their completions, as far as these are known.
+/// The transactions that are known to have happened, numbered in the order of their completions, with their reads and writes.
 #[derive(Debug)]
 struct Polygraph {
-    /// The entry of each.
+    /// The history entry of each transaction.
     transactions: Vec<u32>,
-    /// How many were completed when each began.
+    /// For each transaction, the number of transactions that had completed when it began.
     began: Vec<u32>,
     keys: Vec<Key>,
-    /// The keys that each read or wrote.
+    /// The keys that each transaction read or wrote.
     keys_of: Rows<u32>,
 }
 
@@ -130,7 +130,8 @@ impl Polygraph {
     }
 }
 
-/// Adds the cycles that all orders of events have under the prohibited anomalies.
+/// Searches for an order of events for each isolation level that `prohibited` requires. Where there is none, adds a cycle that
+/// proves it to `cases`.
 pub(in super::super) fn search_orders(
     dependencies: &Dependencies<'_>,
     external: &External,

@@ -77,7 +77,7 @@ pub(super) struct Reason {
 /// Why a search found no order.
 #[derive(Debug)]
 pub(super) enum End {
-    /// There is none.
+    /// No order exists, as this conflict proves.
     Conflict(Conflict),
     /// The limit of steps was reached.
     Exhausted,
@@ -89,11 +89,11 @@ pub(super) struct Search<'p> {
     polygraph: &'p Polygraph,
     pub(super) isolation: Isolation,
     order: TopologicalOrder,
-    /// The number of edges that are not alternatives. They come first.
+    /// The number of edges that were known from the start, rather than chosen. They have the lowest numbers.
     known: u32,
     /// The reasons of the other edges.
     reasons: Vec<Reason>,
-    /// The edges that were decided, though the other alternative is possible.
+    /// The edges that were added as a guess, while the other alternative was still possible.
     decisions: Vec<u32>,
     /// The keys that have to be checked for violated choices.
     unchecked: VecDeque<u32>,
@@ -185,7 +185,7 @@ impl<'p> Search<'p> {
         Ok(())
     }
 
-    /// Marks the keys of events that were moved, which can violate choices now.
+    /// Queues the keys of the events that were moved for another check, since the new order can violate their choices.
     fn uncheck_moved(&mut self) {
         for event in std::mem::take(&mut self.order.moved) {
             if !event::is_completion(event) {
@@ -229,7 +229,7 @@ impl<'p> Search<'p> {
         violated
     }
 
-    /// Returns the alternatives of a choice. No write comes before the initial value.
+    /// Returns the two alternatives of a choice. An alternative is `None` if it would put a write before the initial value.
     fn alternatives(&self, choice: Choice) -> [Option<Pair>; 2] {
         match choice {
             Choice::Read { reader, writer, other, .. } => {
@@ -285,8 +285,8 @@ impl<'p> Search<'p> {
         self.reasons.push(Reason { choice, refutation: None, given: BTreeSet::from([edge]) });
     }
 
-    /// Adds the alternative at a place, since the other one is impossible. If this one is as well, changes earlier
-    /// decisions.
+    /// Adds the alternative with the index `at`, since `refutation` rules out the other one. If this one is impossible too,
+    /// backtracks to an earlier decision.
     fn force(&mut self, mut choice: Choice, mut at: usize, mut refutation: Refutation) -> Result<(), End> {
         loop {
             self.check_limit()?;
@@ -309,7 +309,7 @@ impl<'p> Search<'p> {
         }
     }
 
-    /// Returns the place of the alternative that is tried first. Transactions that overlap can be in either order.
+    /// Returns the index of the alternative to try first. Transactions that overlap can be in either order.
     fn likely(&self, choice: Choice) -> usize {
         let overlap = |earlier: u32, later: u32| self.polygraph.began[later as usize] <= earlier;
         match choice {
@@ -332,7 +332,7 @@ impl<'p> Search<'p> {
         }
     }
 
-    /// Reverts all decisions after one, and the edges since.
+    /// Reverts the decisions after `decision`, or all if it is `None`, with the edges that were added since the first of them.
     fn revert_after(&mut self, decision: Option<u32>) {
         let kept =
             self.decisions.partition_point(|other| decision.is_some_and(|decision| *other <= decision));

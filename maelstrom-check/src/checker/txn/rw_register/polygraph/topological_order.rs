@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use super::event;
 use crate::checker::txn::NONE;
 
-/// An edge, and the one before it in the lists of its two ends.
+/// An edge, with links to the previous edge from its source and the previous edge to its target.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Edge {
     pub(super) from: u32,
@@ -58,8 +58,8 @@ impl TopologicalOrder {
         self.positions[vertex as usize]
     }
 
-    /// Returns the vertices reachable from the end of an edge, up to its start. Fails with the path if it reaches that, as then
-    /// the edge can't be added.
+    /// Tests whether an edge can be added. Returns the vertices that are reachable from `to` and not ordered after `from`. Fails
+    /// with the path from `to` to `from` if there is one, since the edge would close a cycle.
     pub(super) fn try_out(&mut self, from: u32, to: u32) -> Result<Vec<u32>, Vec<u32>> {
         let reached = self.reach(to, from, true);
         let path = (self.reached_by[from as usize] != NONE).then(|| self.path_to(from));
@@ -91,8 +91,8 @@ impl TopologicalOrder {
         }
     }
 
-    /// Returns the vertices reachable from one along the edges, or against them, up to the position of another one. Ends early
-    /// if it reaches that.
+    /// Returns the vertices that are reachable from `start`, along the edges or against them, without passing the position of
+    /// `end`. Stops early if it reaches `end`.
     fn reach(&mut self, start: u32, end: u32, is_forward: bool) -> Vec<u32> {
         let bound = self.position(end);
         let mut reached = vec![start];
@@ -139,7 +139,7 @@ impl TopologicalOrder {
         path
     }
 
-    /// Moves some vertices before others, within the positions that they all have.
+    /// Moves the vertices in `before` ahead of those in `after`, using only the positions that these vertices already occupy.
     fn reorder(&mut self, mut before: Vec<u32>, mut after: Vec<u32>) {
         for vertices in [&mut before, &mut after] {
             vertices.sort_unstable_by_key(|vertex| self.position(*vertex));

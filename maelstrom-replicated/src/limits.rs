@@ -9,15 +9,15 @@ use crate::format::MAX_BATCH_BYTES;
 /// The limits that tests shrink, by making them the configuration of a service.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// The size after which a batch, a message with entries or requests, or a chunk of a snapshot ends.
+    /// The size in bytes at which a batch, a message with entries or requests, or a snapshot chunk counts as full.
     pub message_bytes: usize,
-    /// The size of the records of one batch, which has at least one step of the service.
+    /// The maximum size in bytes of the records of one batch. A batch holds at least one step of the service.
     pub batch_bytes: usize,
-    /// The size from which the log is shortened, if the data is less than four times as large.
+    /// The size in bytes at which the log is compacted, provided that the data is less than four times as large.
     pub log_bytes: usize,
-    /// The number of unanswered requests at one member.
+    /// The maximum number of unanswered requests at one member.
     pub requests: usize,
-    /// The size of the requests that wait at one member, and of the output that waits for its commit.
+    /// The maximum total size of the requests that wait at one member, and of the output that waits for its commit.
     pub waiting_bytes: usize,
     /// The number of entries that are loaded or removed before the member attends to its peers again.
     pub slice: NonZeroUsize,

@@ -138,12 +138,12 @@ impl Link {
         self.last_ticket.get()
     }
 
-    /// Whether a member has just answered anything.
+    /// Whether a member has recently answered a request of any type.
     pub(crate) fn is_answering(&self, member: MemberId) -> bool {
         self.is_fresh(self.answers(member))
     }
 
-    /// Whether a majority has just answered, without the members that refuse this leader's appends.
+    /// Whether a majority has recently answered, not counting the members that refuse this leader's appends.
     pub(crate) fn hears_majority(&self) -> bool {
         self.peers.borrow().is_majority(|answers| self.is_fresh(answers) && !answers.has_refused)
     }
@@ -152,7 +152,7 @@ impl Link {
         self.peers.borrow().is_majority_of(voters, |answers| self.is_fresh(answers))
     }
 
-    /// Whether a majority has just answered this leader's votes or appends.
+    /// Whether a majority has answered this leader's vote requests or appends within the longest election timeout.
     pub(crate) fn has_quorum(&self) -> bool {
         self.peers.borrow().is_majority(|answers| self.clock.is_recent(answers.counted, ELECTION_TIMEOUT.end))
     }
@@ -190,7 +190,8 @@ impl Link {
         self.exchange(to, PRE_VOTE, request, REPLY_TIMEOUT).await
     }
 
-    /// Returns a member's vote, the end of its log and its report. A loss goes unnoticed for long, so ask again without waiting.
+    /// Sends this member's report to another member, and returns that member's vote, last log entry and report. A lost message
+    /// takes long to time out, so callers should ask again without waiting for this call to end.
     pub(crate) async fn exchange_reports(&self, to: &Peer, own: Report) -> Result<VoteResponse> {
         let request = VoteRequest { report: Some(own), ..VoteRequest::default() };
         self.exchange(to, REPORT, &request, REPLY_TIMEOUT).await
@@ -237,7 +238,7 @@ impl Link {
         Envelope { kind, version: VERSION, route, slowdown: (factor > 1).then_some(factor), content }
     }
 
-    /// Takes the slowdown that a leader or a candidate announces in a request.
+    /// Adopts the slowdown (the factor by which timeouts are stretched) that a leader or a candidate announces in a request.
     pub(crate) fn follow_slowdown(&self, sender: MemberId, request: &RawPayload<'_>) {
         self.clock.slowdown.borrow_mut().follow(sender, slowdown_of(request), self.node.now());
     }

@@ -25,9 +25,9 @@ pub(crate) struct Answers {
     pub(crate) counted_request: Option<Duration>,
     /// The time at which the last append was sent whose reply showed that the member still has its log.
     pub(crate) intact_request: Option<Duration>,
-    /// Whether it has refused the last append.
+    /// Whether the member has refused the last append.
     pub(crate) has_refused: bool,
-    /// The highest entry that it has acknowledged.
+    /// The highest entry that the member has acknowledged.
     pub(crate) acknowledged: Option<LogId>,
     /// The round trip of the last append with entries, which includes its sync.
     pub(crate) append_time: Duration,
@@ -63,7 +63,7 @@ impl Peers {
         self.answers.entry(member).or_default()
     }
 
-    /// Whether this member and those whose answers pass are a majority of these voters.
+    /// Whether this member, together with the members whose answers satisfy `passes`, forms a majority of `voters`.
     pub(crate) fn is_majority_of(
         &self,
         voters: &BTreeSet<MemberId>,
@@ -84,7 +84,7 @@ impl Peers {
     }
 }
 
-/// Whether more than half of these voters pass.
+/// Whether more than half of `voters` satisfy `passes`.
 pub(crate) fn majority_passes(voters: &BTreeSet<MemberId>, passes: impl Fn(&MemberId) -> bool) -> bool {
     2 * voters.iter().filter(|id| passes(id)).count() > voters.len()
 }

@@ -18,7 +18,7 @@ pub(crate) struct Slowdown {
     minimum: u32,
     /// The factor that this member needs for a long step that it is about to make, or 1.
     planned: u32,
-    /// For each factor from 2 on, when a measured delay has needed it.
+    /// For each slowdown factor from 2 upwards, when a measured delay last required that factor.
     needs: Vec<Need>,
     /// The factor that each other member has last reported, and the time at which it expires.
     told: BTreeMap<MemberId, (u32, Duration)>,
@@ -56,12 +56,12 @@ impl Slowdown {
         self.needs.iter().any(|need| need.is_held(now))
     }
 
-    /// Forgets its own measurements, because those delays will not recur.
+    /// Discards the delays that this member has measured, for use when they will not recur.
     pub(crate) fn forget_needs(&mut self) {
         self.needs.clear();
     }
 
-    /// Notes a delay that needs this factor, and so all smaller ones.
+    /// Records a delay that requires this slowdown factor, and therefore all smaller factors too.
     pub(crate) fn need(&mut self, factor: u32, now: Duration) {
         let is_forgotten = |need: &mut Need| !need.is_held(now) && need.last_time + REGULAR_INTERVAL < now;
         while self.needs.pop_if(is_forgotten).is_some() {}
@@ -74,7 +74,7 @@ impl Slowdown {
         }
     }
 
-    /// Takes a leader's announcement, which includes what the other members have reported.
+    /// Replaces the factors that other members have reported by the one that a leader announces, which already includes them.
     pub(crate) fn follow(&mut self, leader: MemberId, factor: u32, now: Duration) {
         self.told.clear();
         self.hear(leader, factor, now);

@@ -23,7 +23,7 @@ use crate::{timing::ELECTION_TIMEOUT, wire::Program};
 /// How many times faster a successor has to be. Equally slow members can differ by two, since a measurement may wait behind a sync.
 const SPEED_RATIO: u32 = 4;
 
-/// The first point in which another member could be better than the leader.
+/// The reason for a leader to hand over: the first respect in which another member could be a better leader.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Reason {
     Stopping,
@@ -74,8 +74,8 @@ impl fmt::Display for Reason {
     }
 }
 
-/// Returns how long a leader may take for a commit, beside a member that takes this time. A handover restarts the service, so a delay
-/// that stretches no timeout is not worth one.
+/// Returns the longest commit time that a leader may have without handing over to a member whose commit time is `other`. A
+/// handover restarts the service, so a delay that stretches no timeout is not worth one.
 pub(crate) fn tolerated_time(other: Duration) -> Duration {
     other.saturating_mul(SPEED_RATIO).max(ELECTION_TIMEOUT.start)
 }

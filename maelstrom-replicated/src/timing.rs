@@ -12,17 +12,18 @@ pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 
 // Elections
 
-/// A follower stands for election when it has not heard of its leader for the longest of these times, and then a random one.
+/// The range of election timeouts. A follower stands for election when it has not heard from its leader for the longest time in
+/// this range, plus a random time from the range.
 ///
 /// The shortest has to cover the round trip of a vote. The longest is also the time in which a leader has to hear from a majority.
 pub(crate) const ELECTION_TIMEOUT: Range<Duration> = heartbeats(5)..heartbeats(9);
-/// The longest step that a fast leader survives.
+/// The longest that one step of a leader may take without causing an election, while the timeouts are not stretched.
 pub(crate) const STEP_TIME: Duration = ELECTION_TIMEOUT.end.saturating_sub(HEARTBEAT_INTERVAL);
 /// The time in which members notice that they need a leader, and agree on one.
 pub(crate) const ELECTION_TIME: Duration = heartbeats(20);
 /// How long a request or a recovering member waits for a leader.
 pub(crate) const LEADER_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(2);
-/// After this time, more than an election explains a missing leader or a missing voter.
+/// The time after which a missing leader or voter can't be explained by an election alone.
 pub(crate) const ABSENCE_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(3);
 /// After this time without a leader, the requests that were sent fail too, so that their callers can go to another member.
 pub(crate) const UNREACHABLE_TIMEOUT: Duration = LEADER_TIMEOUT.saturating_mul(2);
@@ -34,7 +35,7 @@ pub(crate) const MAX_MIGRATION_TIME: Duration = delays::IN_HOST;
 
 /// A sleep of this length ends after the current step and its sync.
 pub(crate) const NEXT_STEP: Duration = Duration::from_millis(1);
-/// The wait for something that is about to happen, where each wait adds to a request, a stop or a failover.
+/// The delay used to wait for an imminent event. It is short because it adds to the duration of a request, a stop or a failover.
 pub(crate) const SHORT_DELAY: Duration = HEARTBEAT_INTERVAL.checked_div(5).expect("it is not zero");
 /// The least time between two appends with marks, which are larger than a small write.
 pub(crate) const MARKS_INTERVAL: Duration = HEARTBEAT_INTERVAL.checked_div(2).expect("it is not zero");
@@ -58,7 +59,7 @@ pub(crate) const WARNING_INTERVAL: Duration = ROUTINE_INTERVAL.saturating_mul(60
 
 /// The time after which the reply to a short message is late.
 pub(crate) const RPC_TIMEOUT: Duration = heartbeats(7);
-/// How long a sole founder waits to be called: the time for a message, and a few heartbeats.
+/// How long a sole founder waits for an existing cluster to contact it: the time for a message, plus a few heartbeats.
 pub(crate) const SOLE_FOUNDER_WAIT: Duration = RPC_TIMEOUT.saturating_add(heartbeats(3));
 /// The minimum time for which a voter must be silent before an upgrade goes on without it, however short the
 /// startup wait is.
@@ -90,11 +91,11 @@ pub(crate) const BACKUP_TIMEOUT: Duration = CALLER_TIMEOUT.saturating_mul(3);
 
 /// The expected time for sending an entry, as at 10 MB/s.
 pub(crate) const TIME_PER_BYTE: Duration = Duration::from_nanos(100);
-/// How far a probe may overtake a request, for each byte of that request.
+/// The time by which a probe may overtake an earlier request, per byte of that request.
 pub(crate) const OVERTAKING_TIME_PER_BYTE: Duration = TIME_PER_BYTE.saturating_mul(5);
-/// How long a reply still counts. This only bounds the calls that wait for a dead member.
+/// How long a member waits for another member's reply. This only bounds the calls that wait for a dead member.
 pub(crate) const REPLY_TIMEOUT: Duration = ELECTION_TIME.saturating_mul(60);
-/// What each byte of a request adds to that time, which allows for 20 kB/s.
+/// The time that each byte of a request adds to `REPLY_TIMEOUT`. It allows for a link of 20 kB/s.
 pub(crate) const REPLY_TIMEOUT_PER_BYTE: Duration = TIME_PER_BYTE.saturating_mul(500);
 /// After this time without an answer, a learner is removed. A thin link can keep it silent for minutes.
 pub(crate) const LEARNER_TIMEOUT: Duration = REPLY_TIMEOUT.saturating_mul(10);

@@ -16,7 +16,8 @@ use crate::format::{
     Cluster, Entry, Header, History, InstanceId, LogId, Marks, MemberId, Members, Raw, Vote,
 };
 
-/// Counts the releases that have added types of messages. A member is sent only the types that its [`Report::revision`] has.
+/// The protocol revision, which counts the releases that have added message types. A member is sent only the types that its
+/// [`Report::revision`] supports.
 pub(crate) const REVISION: u32 = 1;
 /// The revision of the last release. A member with a lower one is [too old](maelstrom_admin::TooOld).
 pub(crate) const MIN_REVISION: u32 = 1;
@@ -75,7 +76,7 @@ pub(crate) struct Route {
 pub(crate) struct Hello {
     pub(crate) id: MemberId,
     pub(crate) cluster: Option<Cluster>,
-    /// Without a cluster, those with whom it would bootstrap one. Otherwise the members.
+    /// The members of the sender's cluster or, if it has no cluster yet, the nodes with which it would bootstrap one.
     pub(crate) names: BTreeSet<NodeId>,
 }
 
@@ -157,7 +158,7 @@ pub(crate) struct Report {
 /// Asks for the next entries of the log that leads to `last`.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct FetchEntries {
-    /// Places in the sender's log. The entries follow the highest one that the receiver has too.
+    /// Entry ids from the sender's log. The reply begins after the highest of them that the receiver has too.
     pub(crate) after: Vec<Option<LogId>>,
     pub(crate) last: LogId,
 }
@@ -175,7 +176,7 @@ pub(crate) struct Program {
     pub(crate) is_unfit: bool,
     #[serde(default)]
     pub(crate) is_stopping: bool,
-    /// Whether its recovery waits without a limit for members that don't answer it.
+    /// Whether the member's recovery is waiting, without a time limit, for members that don't answer.
     #[serde(default)]
     pub(crate) is_blocked: bool,
 }
@@ -234,7 +235,7 @@ pub(crate) struct Packet {
 pub(crate) struct Request {
     /// `None` for a message without a `msg_id`.
     pub(crate) ticket: Option<Ticket>,
-    /// Whether it has a ticket although its handler is one-way, so that only an error is to be expected.
+    /// Whether the message has a ticket although its handler is one-way, so that the only possible reply is an error.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_one_way: bool,
     pub(crate) sender: NodeId,

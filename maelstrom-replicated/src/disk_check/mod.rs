@@ -80,7 +80,8 @@ impl DiskCheck {
         self.allows(|witness| witness.vote <= leader.leader_id())
     }
 
-    /// Whether a candidate has all that this member, and the candidate itself, may have forgotten.
+    /// Whether this member may vote for a candidate. The candidate's log must have every entry that this member, or the candidate
+    /// itself, may have lost to a disk rollback.
     pub(crate) fn may_support(&self, candidate: &VoteRequest) -> bool {
         self.allows(|witness| witness.last <= candidate.last)
             && self.marks.borrow().values().all(|mark| Some(*mark) <= candidate.last)
@@ -125,7 +126,8 @@ impl DiskCheck {
         }
     }
 
-    /// Returns the last entry for which this member, as a leader, may ever count an acknowledgement from before another's start.
+    /// Notes that `member` has restarted, and returns the last entry for which this member, as a leader, may ever count an
+    /// acknowledgement that `member` sent before that `start`.
     pub(crate) fn counted_until(&self, member: MemberId, start: u64) -> Option<LogId> {
         self.link.peers.borrow_mut().answers_mut(member).note_start(start);
         self.link.answers(member).acknowledged.max(self.replica.last_before_own_proposals())
@@ -148,7 +150,7 @@ impl DiskCheck {
         self.marks.borrow().get(&member).copied()
     }
 
-    /// Returns the marks of the current members.
+    /// Returns the marks of the current members. A mark is a committed entry that a member's log is known to have had.
     pub(crate) fn marks(&self) -> Marks {
         let mut marks = self.marks.borrow().clone();
 
@@ -212,7 +214,7 @@ impl DiskCheck {
     }
 }
 
-/// Turns a verdict of the check into the refusal of a message.
+/// Returns the error with which a message is refused, unless the disk check has allowed the message.
 pub(crate) fn require(is_allowed: bool) -> Result<()> {
     is_allowed.then_some(()).ok_or_else(|| {
         Error::temporarily_unavailable("a disk may be old, so this member waits for the others")

@@ -30,14 +30,15 @@ pub(crate) struct Recovery {
     /// The end of that log.
     voters_at: Option<LogId>,
     answers: BTreeMap<NodeId, Answer>,
-    /// By a leader and its vote at the time, the last entry for which it may have counted on this member.
+    /// For each leader and its vote at the time, the last entry for which that leader may have counted this member's
+    /// acknowledgement.
     counted_until: BTreeMap<(MemberId, LeaderId), LogId>,
     /// The witnesses whose answers the recovery needs. `None` before the first review.
     needed: Option<BTreeSet<NodeId>>,
     /// When a majority has first answered. Before that, nothing could be decided anyway.
     waiting_since: Option<Duration>,
     pub(crate) is_disk_old: bool,
-    /// The needed witnesses that have not answered, or that are ahead and answer no more.
+    /// The needed witnesses that have not answered, or that are ahead of this member and have stopped answering.
     pub(crate) awaited: Vec<NodeId>,
     /// The time at which the recovery will skip the awaited witnesses, if it may.
     pub(crate) deadline: Option<Duration>,
@@ -55,7 +56,7 @@ struct Answer {
 pub(crate) struct Review<'r> {
     pub(crate) own_name: &'r NodeId,
     pub(crate) own_last: Option<LogId>,
-    /// The other nodes that it knows. A sole voter asks these, because its cluster may have grown.
+    /// The other nodes that this member knows. A sole voter asks these, because its cluster may have grown.
     pub(crate) contacts: BTreeSet<NodeId>,
     pub(crate) now: Duration,
     /// The time within which a running witness answers again.
@@ -73,8 +74,8 @@ impl Progress {
         self.vote <= other.vote && self.last <= other.last
     }
 
-    /// Whether this progress has a vote or an entry that a member has made and lost, which proves that its
-    /// disk is old. A member stores both before it sends them.
+    /// Whether this progress, reported by another member, proves that the disk of `member`, which is at `own`, was rolled back.
+    /// It does if it has a vote or an entry that `member` created but lacks, because a member stores both before it sends them.
     pub(crate) fn proves_old(self, member: MemberId, own: Self) -> bool {
         let (_, candidate) = self.vote;
         let has_lost_vote = candidate == member && self.vote > own.vote;
@@ -86,7 +87,7 @@ impl Progress {
 }
 
 impl Recovery {
-    /// Notes the members at the end of some member's log.
+    /// Records the voters from another log that ends at `last`, unless a more advanced log is already known.
     pub(crate) fn note_members(&mut self, members: &Members, last: Option<LogId>) {
         if last >= self.voters_at {
             self.voters = members.voters.iter().map(|ids| members.names_of(ids).collect()).collect();
@@ -144,13 +145,13 @@ impl Recovery {
         self.needed = Some(witnesses);
     }
 
-    /// Whether each needed witness has answered, and its [demand](Self::demand) passes.
+    /// Whether each needed witness has answered, and `passes` accepts the [progress that its answer demands](Self::demand).
     pub(crate) fn allows(&self, passes: impl Fn(Progress) -> bool) -> bool {
         let has_passed = |name| self.demand(name).is_some_and(&passes);
         self.needed.as_ref().is_some_and(|needed| needed.iter().all(has_passed))
     }
 
-    /// Whether a witness has an entry beyond this one that the member may have forgotten.
+    /// Whether a witness has an entry beyond `last` that the recovering member may have lost.
     pub(crate) fn is_ahead(&self, witness: &NodeId, last: Option<LogId>) -> bool {
         self.demand(witness).is_some_and(|demand| demand.last > last)
     }

@@ -28,12 +28,12 @@ pub(super) struct Backup {
     id: u64,
     chunks: Chunks,
     last_use: Duration,
-    /// Whether its operator has asked for the last chunk.
+    /// Whether the operator has requested the last chunk of this backup.
     is_fetched: bool,
 }
 
 impl Member {
-    /// Copies all that was committed before the call.
+    /// Begins a backup of everything that was committed before the call. Fails unless this member is the leader.
     pub(super) async fn begin_backup(&self) -> Result<BegunBackup> {
         self.require_leadership()?;
         self.raft.confirm_leadership().await?;
@@ -45,7 +45,7 @@ impl Member {
         Ok(self.offer_backup(self.replica.data(), None).await)
     }
 
-    /// Copies what a backup of this member's directory would have.
+    /// Begins a backup of this member's local copy, with the same content as a backup of its data directory.
     pub(super) async fn begin_local_backup(&self) -> Result<BegunBackup> {
         self.clock.time_step();
         let copy = LocalCopy::of(&wrapper::stored(&self.node))?;
@@ -128,7 +128,7 @@ impl Member {
         self.drop_backups(|backup| !self.clock.is_recent(Some(backup.last_use), BACKUP_TIMEOUT));
     }
 
-    /// Returns once the chunk is committed. A repeated chunk has no effect.
+    /// Restores one chunk of a backup, and returns once the chunk is committed. A repeated chunk has no effect.
     pub(super) async fn load_backup(
         &self,
         BackupChunk { backup, number, records, is_last }: BackupChunk,

@@ -23,7 +23,7 @@ use crate::{
 
 #[derive(Default)]
 pub(super) struct CatchUp {
-    /// The witnesses whose logs it is copying.
+    /// The witnesses whose logs this member is copying.
     sources: RefCell<BTreeSet<MemberId>>,
     /// The candidate id in this member's latest vote for a nonexistent member.
     last_nobody: Cell<MemberId>,
@@ -45,7 +45,8 @@ impl Member {
         }
     }
 
-    /// Copies the log of a witness, if it needs that. The witness's next answer repeats a failed attempt.
+    /// Copies a witness's log up to `last`, unless there is a leader or a copy from that witness is in progress. A failed attempt
+    /// is repeated when the witness next answers.
     pub(super) async fn catch_up_with_log(&self, witness: &Peer, last: LogId) -> Result<()> {
         let has_leader = self.raft.silence() < ELECTION_TIMEOUT.end;
         if has_leader || last.term == 0 || !self.catch_up.sources.borrow_mut().insert(witness.id) {
@@ -57,7 +58,7 @@ impl Member {
         copied
     }
 
-    /// Answers a member that copies this log.
+    /// Returns the next entries for a member that is copying this member's log.
     pub(super) fn entries_for(&self, FetchEntries { after, last }: FetchEntries) -> Result<Entries> {
         if self.address().is_some() {
             return Err(Error::abort("there is a leader, which sends the entries"));
@@ -99,7 +100,7 @@ impl Member {
         }
     }
 
-    /// Returns the leader in whose name it appends the log that ends here.
+    /// Returns the leader that Raft is told has sent the entries copied from a witness, whose log ends at `last`.
     async fn sender_of_copy(&self, witness: &Peer, last: LogId) -> Result<LeaderId> {
         // To Raft, these are late messages from the leader that has made the last entry.
         if self.raft.progress().await?.vote <= last.leader_id() && last.leader != self.link.id {
@@ -131,13 +132,14 @@ impl Member {
             .is_some_and(|recovery| !recovery.is_disk_old && recovery.is_ahead(&witness.name, own.last))
     }
 
-    /// Returns a vote that is just above this one, and that it has not returned before.
+    /// Returns a vote for a nonexistent member that outranks the given vote within the same term. Each call returns a different
+    /// vote.
     fn vote_for_nobody(&self, (term, candidate): LeaderId) -> LeaderId {
         self.catch_up.last_nobody.update(|last| last.max(candidate).max(NOBODY) + 1);
         (term, self.catch_up.last_nobody.get())
     }
 
-    /// Whether its log has this entry, or begins right after it.
+    /// Whether this member's log has the entry `at`, or begins right after it.
     fn has_in_log(&self, at: Option<LogId>) -> bool {
         let purged = self.node.storage().part(REPLICATED).get("purged");
         let entry = at.and_then(|at| self.replica.entry(at.index).ok()?);

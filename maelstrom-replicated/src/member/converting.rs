@@ -58,7 +58,7 @@ impl Member {
         }
     }
 
-    /// Ends the count for each voter that this answer shows to be able.
+    /// Resets the time for which a voter has been unable to lead, for each voter that this answer shows to be able to lead.
     pub(super) fn note_ability(&self, voter: MemberId, answer: &VoteResponse) {
         let program = self.known(voter).unwrap_or_default().program;
         let succession = self.succession();
@@ -111,7 +111,8 @@ impl Member {
         self.startup_wait().max(self.clock.stretch(MIN_SILENCE))
     }
 
-    /// Fails unless a majority confirms this leader afterwards. The replica is then up to date.
+    /// Asks the other voters which programs they run, and then brings the replica up to date. Fails unless a majority still
+    /// confirms this leader.
     async fn ask_voters(self: &Rc<Self>) -> Result<()> {
         self.other_voters().into_iter().for_each(|peer| self.ask_for_program(peer));
         self.node.sleep(self.clock.stretch(POLL_INTERVAL)).await;

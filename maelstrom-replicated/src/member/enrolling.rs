@@ -167,7 +167,7 @@ impl Member {
         Ok(())
     }
 
-    /// Whether only an operator bootstraps a cluster.
+    /// Whether this member runs in a deployment in which only an operator may bootstrap a cluster.
     pub(super) fn has_operator(&self) -> bool {
         wrapper::deployment(&self.node).is_some_and(|deployment| !deployment.is_embedded)
     }
@@ -180,7 +180,7 @@ impl Member {
         Hello { id: self.link.id, cluster: self.link.cluster().cloned(), names }
     }
 
-    /// Takes the cluster and the names in a hello, whether that is a request or a reply.
+    /// Learns the cluster and the node names from another node's hello, whether that is a request or a reply.
     pub(super) fn meet(&self, name: &NodeId, hello: &Hello) {
         let Some(cluster) = &hello.cluster else { return };
         if name.role() != self.node.id().role() || !self.link.adopt(cluster) {
@@ -271,7 +271,7 @@ impl Member {
         self.contacts.borrow().founders.first() == Some(self.node.id())
     }
 
-    /// Returns the nodes that keep a cluster from being bootstrapped, and how.
+    /// Returns the nodes that prevent bootstrapping a cluster, each with the reason.
     fn obstacles<'c>(&self, hellos: &'c Hellos) -> Vec<(&'c NodeId, &'static str)> {
         let obstacle = |hello: &Option<Hello>| match hello {
             Some(hello) if hello.names == self.contacts.borrow().founders => None,

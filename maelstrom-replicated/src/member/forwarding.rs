@@ -39,8 +39,8 @@ pub(super) struct PendingRequests {
     /// The forwarded requests, all of which were sent to `instance`.
     sent: BTreeMap<Ticket, Client>,
     sent_bytes: usize,
-    /// The latest one-way messages with a `msg_id`, which a host gives to all. They don't count towards the
-    /// limits, and are kept only so that their errors can be delivered.
+    /// The senders of the latest one-way messages that have a `msg_id` (a host gives one to every message). They don't count
+    /// towards the limits, and are kept only so that their errors can be delivered.
     one_way: BTreeMap<Ticket, Client>,
     instance: Option<InstanceId>,
 }
@@ -86,7 +86,7 @@ impl PendingRequests {
 }
 
 impl Member {
-    /// Takes a message for the service.
+    /// Accepts a message for the service, to be forwarded to the member that runs the service.
     pub(super) fn accept(&self, message: &RawMessage<'_>) -> Result<()> {
         if wrapper::is_reliable(message.kind()) {
             return wrapper::refuse_reliable(&self.node, message);
@@ -162,7 +162,8 @@ impl Member {
         self.fail_sent("this member has stopped");
     }
 
-    /// Returns where the service runs, unless that is in doubt. A request that still waits can get a definite error.
+    /// Returns the member and the instance that run the service, or `None` if that is in doubt. Requests are then kept back,
+    /// because a request that was never forwarded can still get a definite error.
     pub(super) fn address(&self) -> Option<(Peer, InstanceId)> {
         let (header, vote) = (self.replica.header(), self.raft.vote());
         let begun = header.begun.filter(|begun| begun.leader_id() == vote.leader_id())?;

@@ -92,7 +92,7 @@ impl Member {
         }
     }
 
-    /// Returns a successor, and waits for as long as there is none.
+    /// Chooses the member to hand over to. Waits until there is a suitable one.
     async fn choose_successor(self: &Rc<Self>, reason: Reason) -> Successor {
         if reason != Reason::Slow {
             return self.fastest_suitable_voter(reason, 0).await;

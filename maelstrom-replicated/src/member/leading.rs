@@ -54,7 +54,7 @@ impl Member {
         self.send_replies(member, refusals.unwrap_or_default());
     }
 
-    /// Runs one instance after the other.
+    /// Runs instances of the service on this leader, starting a new one whenever the previous one ends.
     async fn run_service(self: &Rc<Self>) {
         while self.is_restoring() {
             self.node.sleep(POLL_INTERVAL).await;
@@ -171,7 +171,7 @@ impl Member {
         }
     }
 
-    /// Returns a batch once its messages may leave.
+    /// Commits a batch of the service's output, and returns the batch once its messages may be sent.
     async fn commit(&self, instance: InstanceId, mut batch: Held) -> Result<Held> {
         let number = self.replica.header().batches;
         let nonce = || self.node.rng().next_u32();

@@ -35,7 +35,7 @@ impl Member {
         });
     }
 
-    /// Answers a leader, which repeats its request meanwhile.
+    /// Measures this member's commit time for a leader. The leader repeats its request while the measurement is in progress.
     pub(super) async fn measure(&self, bytes: usize) -> Result<Measurement> {
         require(!self.disk.is_recovering())?;
         if self.is_measuring.replace(true) {
@@ -56,7 +56,8 @@ impl Member {
         Ok(Measurement { commit_time })
     }
 
-    /// Measures the leader without its service, because slow handlers and a high load would follow the leadership to any member.
+    /// Whether this leader can commit this many bytes within `limit`. The service is paused for the measurement, because slow
+    /// handlers and a high load would follow the leadership to any member.
     pub(super) async fn commits_within(&self, limit: Duration, bytes: usize) -> bool {
         let _paused = self.pause.begin();
 

@@ -18,7 +18,8 @@ use crate::{
 };
 
 impl Member {
-    /// Returns once a majority would wait for the migration, if the next instance has one. Fails if no majority confirms this leader.
+    /// Lengthens the timeouts if the next instance will migrate the data, and returns once a majority knows of that and would
+    /// wait for the migration. Fails if no majority confirms this leader.
     pub(super) async fn announce_migration(&self) -> Result<()> {
         if !self.would_convert() || self.replica.unconverted(&self.service.versions).is_none() {
             return Ok(());
@@ -54,7 +55,8 @@ impl Member {
         self.clock.forget_delays();
     }
 
-    /// Called after the end of an instance, whose migration may have failed after a long step.
+    /// Restores the usual timeouts if an instance has ended without finishing its migration, which may have failed after a long
+    /// step.
     pub(super) async fn end_failed_migration(&self) {
         if self.is_migrating.get() {
             self.node.sleep(NEXT_STEP).await;

@@ -87,7 +87,7 @@ pub(crate) struct Member {
     backups: RefCell<Vec<Backup>>,
     /// The highest index that a leader has called committed.
     known_commit: Cell<u64>,
-    /// When its vote has last changed.
+    /// The time at which this member's vote last changed.
     voted_at: Cell<Duration>,
     fitness: Fitness,
     /// What the other members have said of their programs.
@@ -97,7 +97,7 @@ pub(crate) struct Member {
     /// Whether this leader has announced a migration, and not yet committed it.
     is_migrating: Cell<bool>,
     pause: Pause,
-    /// The size of its largest batch since it has last compared its speed with the others.
+    /// The size of this leader's largest batch since it last compared its speed with the other members.
     largest_batch: Cell<usize>,
     is_measuring: Cell<bool>,
     is_stopping: Cell<bool>,
@@ -180,7 +180,7 @@ impl Member {
         Ref::filter_map(self.instance.borrow(), |instance| Some(&instance.as_ref()?.engine)).ok()
     }
 
-    /// Stores what need not be durable at once.
+    /// Stores the state whose writes are deferred: the applied batches and the marks of the disk check.
     fn store(&self) -> Result<()> {
         self.replica.store()?;
         self.disk.store_marks()
@@ -213,7 +213,7 @@ impl Member {
         peers.filter(|peer| is_other_voter(peer.id)).collect()
     }
 
-    /// Returns the number of committed entries that it has heard of, and not applied.
+    /// Returns the number of entries that this member knows to be committed but has not applied.
     fn lag(&self) -> u64 {
         self.known_commit.get().saturating_sub(self.applied_index())
     }

@@ -18,7 +18,7 @@ use crate::{
 };
 
 impl Member {
-    /// Returns the payload of the reply.
+    /// Performs an operator's request under a timeout, and returns the payload of the reply.
     pub(super) async fn operate(self: &Rc<Self>, operation: Operation) -> Result<Raw> {
         self.node.within(self.clock.stretch(CALLER_TIMEOUT), self.perform(operation)).await
     }

@@ -27,7 +27,8 @@ impl Pause {
         self.is_on.get()
     }
 
-    /// Whether a new request has to wait. It must not overtake those of a pause that has just ended.
+    /// Whether a new request has to wait: during a pause, and while requests from a pause are still queued, which it must not
+    /// overtake.
     pub(super) fn holds_requests(&self) -> bool {
         self.is_on() || !self.packets.borrow().is_empty()
     }

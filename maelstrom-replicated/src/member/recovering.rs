@@ -36,7 +36,8 @@ use crate::{
 };
 
 impl Member {
-    /// Recovers whenever that is due, and in between compares its history with the leader's. Returns only if Raft has stopped.
+    /// Runs the disk check: recovers whenever this member can't trust its disk, and in between compares its history with the
+    /// leader's. Returns only if Raft has stopped.
     pub(super) async fn check_disk(self: &Rc<Self>) {
         self.disk.check_own_mark();
 
@@ -51,13 +52,14 @@ impl Member {
         }
     }
 
-    /// Returns the latest members in its log, or the founders while that is empty.
+    /// Returns the latest membership in this member's log, or the founders while the log is empty.
     pub(super) fn members_or_founders(&self) -> Members {
         let members = self.raft.members();
         self.link.cluster().filter(|_| members.names.is_empty()).map_or(members, Members::founders_of)
     }
 
-    /// Fails if a leader that it would follow contradicts an entry that it has applied. openraft does not look at those.
+    /// Fails if an append, from a leader that this member would follow, contradicts an entry that this member has applied.
+    /// openraft does not check applied entries.
     ///
     /// For example, this member has applied entry 7 of term 2, and the leader sends an entry 7 of term 3. If entry 7 has left the log,
     /// the leader's entry is still wrong if its term is later than the term of the last applied entry.
@@ -203,7 +205,7 @@ impl Member {
         self.witness_answered.raise();
     }
 
-    /// Asks whichever disk has this name now.
+    /// Exchanges reports with the node of this name, even if its disk was replaced and it has a new member id.
     async fn ask_by_name(&self, name: NodeId) -> Result<(Peer, VoteResponse)> {
         let ask = async |id| {
             let peer = Peer { id, name: name.clone() };

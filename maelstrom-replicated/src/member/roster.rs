@@ -24,10 +24,10 @@ const MIN_VOTERS: usize = 3;
 /// The state that a leader keeps between its reviews of the membership.
 #[derive(Default)]
 struct Watch {
-    /// When it has first seen each member in the list.
+    /// The time at which this leader first saw each member in the membership.
     listed_since: BTreeMap<MemberId, Duration>,
-    /// The index with which each member has caught up: what was applied when it first had a part of the log. Under load, a distant
-    /// member would never reach a moving goal.
+    /// The log index that each member must reach to count as caught up: the leader's applied index when that member first had
+    /// part of the log. The goal is fixed, because under load a distant member would never reach a moving one.
     goals: BTreeMap<MemberId, u64>,
 }
 
@@ -58,7 +58,8 @@ impl Member {
         }
     }
 
-    /// Whether a majority of these voters has its logs now. An answer of a moment ago may have come from a disk that is gone.
+    /// Whether a majority of these voters confirms that they still have their logs. Only requests sent after this call began
+    /// count, because an earlier answer may have come from a disk that is gone.
     pub(super) async fn is_intact(&self, voters: &BTreeSet<MemberId>) -> bool {
         let asked = Some(self.node.now());
 
@@ -71,7 +72,7 @@ impl Member {
         false
     }
 
-    /// Whether a node may be a member. Until an operator decides that, any may.
+    /// Whether the node with this name may be a member. Until an operator has chosen the members, any node may.
     pub(super) fn is_wanted(&self, name: &str) -> bool {
         match (&self.replica.header().chosen, self.link.cluster()) {
             (Some(chosen), _) => chosen.contains(name),

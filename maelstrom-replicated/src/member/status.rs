@@ -122,7 +122,8 @@ impl Member {
             && self.raft.members().voters.iter().any(|voters| voters.contains(&member))
     }
 
-    /// Whether it differs from its leader. While no leader decides between two histories, the members of both have diverged.
+    /// Whether this member's history differs from its leader's. If two histories conflict and no leader decides between them, the
+    /// members on both sides count as diverged.
     pub(super) fn has_diverged(&self) -> bool {
         let is_contradicted = self.clock.is_recent(self.disk.last_contradiction.get(), ABSENCE_TIMEOUT);
         self.replica.has_diverged() || is_contradicted && self.has_had_no_leader_for(ABSENCE_TIMEOUT)

@@ -26,7 +26,8 @@ impl Consensus {
         self.adopt_vote((0, NOBODY + 1)).await
     }
 
-    /// Raises its vote, so that it follows no earlier leader. Fails if its vote is higher, or if its log grows meanwhile.
+    /// Raises this member's vote to the given one, so that the member follows no earlier leader. Fails if its vote is already
+    /// higher, or if its log grows meanwhile.
     pub(crate) async fn adopt_vote(&self, (term, leader): LeaderId) -> Result<()> {
         let own = self.own_state().await?;
         let vote = Vote { term, leader, is_won: false };

@@ -25,8 +25,9 @@ pub(super) struct Machine {
 
 /// The content of a snapshot.
 pub(super) enum SnapshotContent {
-    /// Whatever this replica has when it is needed. openraft asks for a snapshot at each attempt to reach a member that is down,
-    /// so nothing is copied before then. A later state serves as well, since it is committed too.
+    /// A lazy snapshot: the state of this replica at the time when the snapshot is sent. openraft asks for a snapshot at each
+    /// attempt to reach a member that is down, so nothing is copied before then. A later state serves as well, since it is
+    /// committed too.
     Of(Rc<Replica>),
     Received {
         header: Box<Header>,

@@ -99,7 +99,7 @@ impl Consensus {
         self.0.metrics().borrow_watched().vote.into()
     }
 
-    /// Returns its vote and the end of its log.
+    /// Returns this member's vote and the last entry of its log.
     pub(crate) async fn progress(&self) -> Result<Progress> {
         let own = self.own_state().await?;
         Ok(Progress::new(own.vote, own.last))
@@ -116,7 +116,8 @@ impl Consensus {
         (self.role() == Role::Leader).then(|| self.vote().term)
     }
 
-    /// Returns the time since a leader has heard from a majority, or another member from its leader, on the slowed clock.
+    /// Returns the time since this member last heard from a majority, if it leads, or otherwise from its leader. The time is
+    /// measured on the slowed clock.
     pub(crate) fn silence(&self) -> Duration {
         let metrics = self.0.metrics();
         let now = metrics.borrow_watched();
@@ -130,7 +131,7 @@ impl Consensus {
         contact.as_ref().map_or(Duration::MAX, |instant| instant.elapsed())
     }
 
-    /// Returns the latest members in its log, which may not be committed.
+    /// Returns the latest membership in this member's log, which may not be committed yet.
     pub(crate) fn members(&self) -> Members {
         self.0.metrics().borrow_watched().membership_config.membership().convert()
     }
@@ -151,7 +152,7 @@ impl Consensus {
         }
     }
 
-    /// Returns the winner of the latest election that it knows of, with the term.
+    /// Returns the winner of the latest election that this member knows of, with the term.
     pub(crate) fn leader(&self) -> Option<(MemberId, u64)> {
         let vote = self.vote();
         (vote.is_won && vote.term > 0).then_some((vote.leader, vote.term))
@@ -178,14 +179,14 @@ impl Consensus {
         }
     }
 
-    /// Writes the first entry and campaigns, unless this member has one or has voted.
+    /// Writes the first log entry and starts an election, unless this member already has an entry or has voted.
     pub(crate) async fn bootstrap(&self, cluster: &Cluster) -> Result<()> {
         let founders: BTreeMap<_, _> =
             cluster.founders.iter().map(|(id, name)| (*id, BasicNode::new(name))).collect();
         ask(self.0.initialize(founders)).await
     }
 
-    /// Returns once the command has been applied here.
+    /// Appends a command to the log, and returns its id once this member has applied it.
     pub(crate) async fn write(&self, command: Command) -> Result<LogId> {
         Ok(ask(self.0.client_write(command)).await?.log_id.convert())
     }

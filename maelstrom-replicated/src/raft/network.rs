@@ -84,7 +84,8 @@ impl Connection {
         response.into()
     }
 
-    /// Raises the marks of both ends. Returns all marks if the member should hear of them now.
+    /// Raises the marks (the committed entries that a log is known to have had) of the leader and of this follower. Returns all
+    /// marks if an update is due and they have changed, and otherwise none.
     fn news_of_marks(&self, committed: Option<LogId>) -> Marks {
         self.disk.raise_mark(self.link.id, committed);
         self.disk.raise_mark(self.peer.id, self.matched.min(committed));
@@ -161,7 +162,7 @@ impl Connection {
         Err(Error::timeout("that member is too far behind"))
     }
 
-    /// Returns the receiver's vote.
+    /// Sends a snapshot of the replica in chunks, and returns the receiver's vote.
     async fn send_snapshot(&self, vote: Vote) -> Result<Vote> {
         let transfer = Transfer { term: vote.term, leader: vote.leader, ticket: self.link.next_ticket() };
 

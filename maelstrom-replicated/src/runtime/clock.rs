@@ -71,7 +71,7 @@ impl Clock {
         event.is_some_and(|event| self.node.now() <= event + self.stretch(time))
     }
 
-    /// Stretches the timeouts for such a round trip, but not beyond a factor.
+    /// Stretches the timeouts enough for a round trip that takes `time`, but by no more than `max_factor`.
     pub(crate) fn allow_for_round_trip(&self, time: Duration, max_factor: u32) {
         let factor = factor_for(time, ELECTION_TIMEOUT.start).min(max_factor);
         self.slowdown.borrow_mut().need(factor, self.node.now());
@@ -92,7 +92,8 @@ impl Clock {
         self.step_began.raise();
     }
 
-    /// The task that ends the timing of steps. A node's clock stands still within a step, so only a later step can do that.
+    /// Runs the task that finishes measuring each timed step. A node's clock stands still within a step, so only a later step can
+    /// see how long it took.
     pub(crate) async fn time_steps(&self) {
         loop {
             self.step_began.wait().await;

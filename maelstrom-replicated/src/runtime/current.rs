@@ -40,7 +40,7 @@ pub(super) fn current() -> Rc<Clock> {
     CURRENT.with_borrow(Clone::clone).expect("openraft runs within a node")
 }
 
-/// Lets a future use openraft.
+/// Wraps a future so that its node is the current one whenever it is polled or dropped, which lets it use openraft.
 pub(crate) fn within<T>(
     clock: &Rc<Clock>,
     work: LocalBoxFuture<'static, T>,

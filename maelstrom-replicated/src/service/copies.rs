@@ -20,7 +20,7 @@ struct Window {
 }
 
 impl SeenPackets {
-    /// Notes a packet. Returns whether it is certainly new.
+    /// Records the ticket of a packet. Returns `true` only if the packet is certainly not a duplicate.
     pub(super) fn insert(&mut self, Ticket(start, count): Ticket) -> bool {
         // So a member that keeps restarting costs only a few bytes for each start.
         if !self.0.contains_key(&start) {

@@ -47,7 +47,8 @@ impl Workspace {
     }
 }
 
-/// Returns the directory for the files of a test program. Cargo tells `CARGO_TARGET_TMPDIR` only to the compiler.
+/// Returns the directory for the files of a test program. It has to be worked out, because cargo sets `CARGO_TARGET_TMPDIR` only
+/// at compile time.
 pub(crate) fn temporary_directory(program: &Path, package: Option<&Path>) -> PathBuf {
     // This also follows `--target-dir`, and works when a debugger starts the program.
     if let Some(build) = program.ancestors().find(|directory| directory.join(CACHE_TAG).is_file()) {

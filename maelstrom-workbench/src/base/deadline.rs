@@ -12,10 +12,11 @@ use maelstrom::driver_api::own_time::WorkTime;
 
 use super::{clock::AwakeInstant, speed::SLOWDOWN};
 
-/// When something has to end. Another thread can use it once it has [caught up](WorkTime::catch_up).
+/// A deadline, in real time or in CPU work. Another thread can use it once that thread has [caught up](WorkTime::catch_up).
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline {
-    /// Work takes at least as much real time, so until then its clock, which is slow to read, is not needed.
+    /// The earliest real time at which the deadline can pass. Work takes at least as much real time, so the work clock, which is
+    /// slow to read, is not needed before then.
     real_time: AwakeInstant,
     work: Option<WorkTime>,
 }
@@ -34,7 +35,7 @@ impl Deadline {
         Self::after_work(budget * SLOWDOWN)
     }
 
-    /// Returns the end of one of this many parts of what is left.
+    /// Returns the deadline at which `1 / parts` of the remaining time is used up.
     pub(crate) fn of_part(self, parts: u32) -> Self {
         match self.work {
             Some(work) => Self::after_work(work.remaining() / parts),
@@ -42,7 +43,7 @@ impl Deadline {
         }
     }
 
-    /// Does a task that a default budget does not pay for. A limit of the user stays as it is.
+    /// Runs a task without charging its work to a default budget. A limit that the user has set is not extended.
     pub(crate) fn exempt<T>(&mut self, task: impl FnOnce() -> T) -> T {
         let Some(work) = self.work else { return task() };
 
@@ -52,7 +53,7 @@ impl Deadline {
         result
     }
 
-    /// Whether nothing is left. `now` has just been read.
+    /// Whether the deadline has passed. `now` must be a fresh reading of the clock.
     pub(crate) fn is_past(self, now: AwakeInstant) -> bool {
         now >= self.real_time && self.work.is_none_or(|work| work.remaining().is_zero())
     }

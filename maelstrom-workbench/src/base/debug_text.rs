@@ -3,7 +3,7 @@
 
 /// A text such as `{1: 2}`, `Some(3)` or `Log { entries: [4] }`.
 pub(crate) struct Bracketed<'t> {
-    /// All up to the first item, with the bracket.
+    /// The text before the first item, including the opening bracket.
     pub(crate) opening: &'t str,
     pub(crate) items: Vec<Item<'t>>,
     pub(crate) closing: &'t str,
@@ -14,11 +14,11 @@ pub(crate) struct Bracketed<'t> {
 pub(crate) struct Item<'t> {
     pub(crate) key: Key<'t>,
     pub(crate) text: &'t str,
-    /// The end of the text, or all of it if it is an element.
+    /// The item's text after its label, or its whole text if it is an element without a label.
     pub(crate) value: &'t str,
 }
 
-/// What makes items of different texts counterparts. An element of a set is its own name.
+/// The key by which an item is matched with its counterpart in another text. An element of a set is its own name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Key<'t> {
     Name(&'t str),
@@ -26,7 +26,8 @@ pub(crate) enum Key<'t> {
 }
 
 impl<'t> Bracketed<'t> {
-    /// Splits a text whose first bracket ends with it. That takes one pass, since a state may have megabytes.
+    /// Splits a text into its items, if the first bracket closes at the end of the text. It takes a single pass, since a state
+    /// may have megabytes.
     pub(crate) fn parse(text: &'t str) -> Option<Self> {
         let bytes = text.as_bytes();
         let bracket = text.find(['{', '[', '(', '"', '\''])?;
@@ -68,7 +69,7 @@ impl<'t> Bracketed<'t> {
         }
     }
 
-    /// A struct has its name before its brace.
+    /// Whether the text is a struct, which has a name before its brace.
     pub(crate) fn is_struct(&self) -> bool {
         self.opening.ends_with(" {")
     }

@@ -4,10 +4,11 @@ use maelstrom::{RawMessage, driver_api::once::KEYED};
 
 use crate::Value;
 
-/// What begins the key that a test's load gives to an operation.
+/// The prefix of the idempotency keys that a test's load gives to its operations.
 pub(crate) const KEY_OF_LOAD: &str = "@operation-";
 
-/// What all attempts of an operation have in common. The node is no part of it, since the nodes of a service may share keys.
+/// The idempotency key and the request that all attempts of an operation share. The node is left out, since the nodes of a
+/// service may share keys.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct KeyedCall {
     key: String,
@@ -25,12 +26,12 @@ impl KeyedCall {
     }
 }
 
-/// Returns the fields of a body with a key, given those of its request. Both are without braces.
+/// Wraps the JSON fields of a request in the fields of a body with an idempotency key. Neither text has enclosing braces.
 pub(crate) fn with_key(key: &str, members: &str) -> String {
     format!(r#""type":"{KEYED}","key":{},"request":{{{members}}}"#, Value::from(key))
 }
 
-/// Reads any message as its handler gets it.
+/// Parses a message, and removes the wrapper with the idempotency key if there is one, so that it is as its handler receives it.
 pub(crate) fn without_key(line: &str) -> Option<RawMessage<'_>> {
     let mut message = RawMessage::from_line(line).ok()?;
 
@@ -42,7 +43,7 @@ pub(crate) fn without_key(line: &str) -> Option<RawMessage<'_>> {
     Some(message)
 }
 
-/// Returns the `add` of the label `$once/add`.
+/// Returns the request type in the label of a request with an idempotency key: `add` for `$once/add`.
 pub(crate) fn keyed_type(label: &str) -> Option<&str> {
     label.strip_prefix(KEYED)?.strip_prefix('/')
 }

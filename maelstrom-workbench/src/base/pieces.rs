@@ -2,7 +2,8 @@
 
 use std::ops::ControlFlow;
 
-/// Tries the `parts` without each piece of this `size` in turn, and removes the piece if the rest `is_enough`. A break ends the pass.
+/// Makes one pass of delta debugging: tries `parts` without each run of `size` items in turn, and removes that run if `is_enough`
+/// accepts the rest. A `Break` ends the pass.
 pub(crate) fn remove_needless<T: Clone>(
     parts: &mut Vec<T>,
     size: usize,

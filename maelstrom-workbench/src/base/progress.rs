@@ -14,17 +14,18 @@ use super::{
     terminal::{current_test, write_to_terminal},
 };
 
-/// The time of the first line. Each further one comes after as long again, up to the maximum.
+/// The delay before the first progress line. Each further line comes when the elapsed time has doubled, up to a maximum interval.
 const FIRST_WAIT: Duration = Duration::from_secs(3);
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
-/// Writes whole lines, since several tests may search at once, and since the output may be a log.
+/// Prints the progress of a search. It writes whole lines, since several tests may search at once, and since the output may be a
+/// log.
 #[derive(Debug)]
 pub(crate) struct ProgressLines {
     start: AwakeInstant,
-    /// The time since then at which the next line is due.
+    /// The time since `start` at which the next line is due.
     due: Duration,
-    /// The test that searches, if one does.
+    /// The name of the test that runs the search, if there is one.
     test: Option<String>,
 }
 

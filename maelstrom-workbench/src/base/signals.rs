@@ -6,12 +6,12 @@ use std::sync::{
     atomic::{AtomicBool, AtomicUsize, Ordering},
 };
 
-/// Empty unless there are handlers.
+/// The flags that signal handlers set. Unset until the handlers are installed.
 pub(crate) static FLAGS: OnceLock<Flags> = OnceLock::new();
 
 #[derive(Default)]
 pub(crate) struct Flags {
-    /// The last signal that nobody has finished with, or 0.
+    /// The number of the last signal whose handling is not finished, or 0.
     pub(crate) pending: Arc<AtomicUsize>,
     /// Whether the program was continued after a suspension that the [clock](super::clock) has not left out yet.
     pub(crate) was_continued: Arc<AtomicBool>,

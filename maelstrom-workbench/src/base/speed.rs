@@ -9,13 +9,14 @@ use super::terminal::write_to_terminal;
 /// About how many times longer this build takes for the same work than an optimised one.
 pub(super) const SLOWDOWN: u32 = if cfg!(unoptimised) { 4 } else { 1 };
 
-/// The CPU time from which on another build pays. No default budget ends sooner without optimisation.
+/// The CPU time after which a faster build is worth suggesting. No default budget ends sooner in an unoptimised build.
 const LONG: Duration = Duration::from_secs(10);
 
 /// The lines of a manifest that define the profile `search`.
 pub const SEARCH_PROFILE: &str = include_str!("search_profile.toml");
 
-/// Names a faster build, once, if this one is not optimised and the process has computed for long.
+/// Prints a note that suggests a faster build, at most once, if this build is not optimised and the process has used much CPU
+/// time.
 pub fn suggest_faster_build() {
     static SUGGESTION: Once = Once::new();
 
@@ -32,7 +33,8 @@ pub fn suggest_faster_build() {
     }
 }
 
-/// Cargo runs a test in the folder of its package. The profiles are in the manifest of the workspace, which may be above that.
+/// Returns advice on running tests in the profile `search`, with its definition if no manifest has it. Cargo runs a test in the
+/// folder of its package, but profiles are in the workspace's manifest, so parent folders are searched too.
 fn advice_for_tests(package: &Path) -> String {
     let mut manifests =
         package.ancestors().filter_map(|folder| fs::read_to_string(folder.join("Cargo.toml")).ok());

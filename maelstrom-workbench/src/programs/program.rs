@@ -31,7 +31,7 @@ use crate::{
 
 /// The maximum number of processes that are kept running for each node, each in another state.
 const MAX_PROCESSES: usize = 8;
-/// The number of steps in each optional part of the audit. Every few of them cost a process.
+/// The number of steps in each optional part of the audit. A new process has to be started every few steps.
 const AUDIT_STEPS: usize = 1_500;
 
 /// A program that is built on [`maelstrom::run`], or [several](Self::of), and their test.

@@ -18,9 +18,9 @@ pub(crate) const MALFORMED_REPLY: &str = "malformed-reply";
 /// The name under which operations without a completion are counted beside the errors.
 const STILL_OPEN: &str = "still-open";
 
-/// The number of different errors that are listed for a function.
+/// The maximum number of different errors that are listed for a function.
 const MAX_LISTED: usize = 3;
-/// The length of an error's text, in characters.
+/// The maximum length of an error's text, in characters.
 const MAX_TEXT: usize = 200;
 
 /// Whether an error of this name may be due to a fault, so that a call retries after it.
@@ -145,7 +145,7 @@ impl OperationError {
     }
 }
 
-/// `28 of 28 … did not succeed: 28 × …`, with the most frequent errors.
+/// Formats a summary with the most frequent errors: `28 of 28 … did not succeed: 28 × …`.
 impl fmt::Display for OperationErrors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let all: usize = self.errors.iter().map(|error| error.count).sum();

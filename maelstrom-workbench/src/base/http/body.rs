@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Read};
 
 use maelstrom::driver_api::http::MAX_BODY;
 
-/// The length of a line around a chunk, in bytes.
+/// The maximum length of a framing line in a chunked body, in bytes.
 const MAX_LINE: u64 = 4 << 10;
 const MAX_TRAILERS: usize = 100;
 
@@ -24,7 +24,7 @@ pub(super) enum Framing {
 }
 
 impl Framing {
-    /// Takes the values of `Content-Length` and of `Transfer-Encoding`.
+    /// Determines how a body is delimited, from the values of the headers `Content-Length` and `Transfer-Encoding`.
     pub(super) fn new(lengths: &[&[u8]], encodings: &[&[u8]]) -> Result<Self, Unreceived> {
         match (lengths, encodings) {
             ([], []) => Ok(Self::Length(0)),

@@ -12,13 +12,13 @@ use super::{
     response::Response,
 };
 
-/// How much of a refused request is skipped, in bytes.
+/// The maximum number of unread bytes, such as the rest of a refused request, that are discarded before a connection is closed.
 const MAX_SKIPPED: u64 = 256 << 20;
 
-/// A request with its content, or why there is none.
+/// A request with its content, or the reason why it could not be read.
 pub type Received<'r> = Result<(&'r Request, Content<'r>), Unreceived>;
 
-/// What a request has for a node.
+/// The parts of a request that are passed on to a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Content<'r> {
     /// The body of the request.
@@ -37,7 +37,7 @@ pub(super) enum Reuse {
     Close,
 }
 
-/// What a client sends, until the time for its request is up.
+/// A reader of a client's connection that fails once the time limit for the request is up.
 struct Input<'s> {
     stream: &'s TcpStream,
     begun: Instant,
@@ -54,7 +54,8 @@ impl Read for Input<'_> {
     }
 }
 
-/// `offer` is asked after each request whether the connection may stay open.
+/// Answers requests on a connection until it closes. `offer` is called after each request to decide whether the connection may
+/// stay open.
 pub(super) fn serve(
     stream: &TcpStream,
     timeout: Duration,

@@ -94,7 +94,7 @@ struct Connections {
     closed: Condvar,
 }
 
-/// One of them, until it is dropped.
+/// A guard that counts as one open connection until it is dropped.
 struct Connection<'c>(&'c Connections);
 
 impl Connections {

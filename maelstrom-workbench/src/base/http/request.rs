@@ -9,7 +9,7 @@ use maelstrom::driver_api::http::Source;
 
 use super::body::{Framing, Unreceived};
 
-/// The size of a request's head, in bytes.
+/// The maximum size of a request's head, in bytes.
 pub(super) const MAX_HEAD: usize = 64 << 10;
 const MAX_HEADERS: usize = 100;
 

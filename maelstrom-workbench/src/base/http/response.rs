@@ -7,11 +7,11 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// A content type.
+/// The content type of HTML.
 pub const HTML: &str = "text/html; charset=utf-8";
-/// A content type.
+/// The content type of JSON.
 pub const JSON: &str = "application/json";
-/// A content type.
+/// The content type of plain text.
 pub const TEXT: &str = "text/plain; charset=utf-8";
 
 /// How much of a body is written together with its head, in bytes. Most responses then take one packet.

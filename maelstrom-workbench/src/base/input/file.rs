@@ -11,7 +11,7 @@ use maelstrom_check::__private::decoded;
 
 use super::{InputError, line_after};
 
-/// The number of bytes by which a file is found to be binary, before the rest is read.
+/// The number of bytes at the start of a file that are checked for binary content before the rest is read.
 const SNIFFED_BYTES: u64 = 4 << 10;
 
 /// Reads a file or a pipe of up to `max_mib` MiB, as UTF-8, or as UTF-16 with a byte-order mark.
@@ -22,7 +22,7 @@ pub fn read_file(path: &Path, max_mib: u64) -> io::Result<String> {
     read_open(path, File::open(path).map_err(|error| in_file(path, error.kind(), error))?, max_mib)
 }
 
-/// Like [`read_file`], for a file that nobody has named, such as one of a stored run.
+/// Like [`read_file`], but only for regular files. Use it for a file that the user has not named, such as one of a stored run.
 ///
 /// # Errors
 /// Also if it is no regular file.

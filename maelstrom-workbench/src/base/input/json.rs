@@ -13,7 +13,7 @@ use serde_json::Deserializer;
 use super::{InputError, excerpt, line_after, listed, meant, pasted_character};
 use crate::Value;
 
-/// The number of fields of an object. The largest that are read have one for each node or each operation.
+/// The maximum number of fields of an object. The largest valid inputs have one field for each node or each operation.
 const MAX_MEMBERS: usize = 1_000_000;
 
 /// A JSON text of valid syntax, or a part of one.
@@ -49,7 +49,7 @@ impl<'t> Json<'t> {
         InputError { line: line_after(&self.document[..offset]), cause: cause.to_string() }
     }
 
-    /// Returns the error that the field `name` is something else than it should be.
+    /// Returns an error which says that the field `name` has this value instead of what is `expected`.
     pub fn unexpected(self, name: &str, expected: &str) -> InputError {
         self.error(format_args!("`{name}` is {}; expected {expected}", excerpt(self.text)))
     }

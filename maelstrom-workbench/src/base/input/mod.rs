@@ -17,10 +17,10 @@ pub use self::{
     text::{excerpt, is_dash, is_invisible, is_quote, listed, meant, pasted_character, printable},
 };
 
-/// A mistake in a text. Whoever knows the file adds its name.
+/// An error in an input text. The caller adds the name of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InputError {
-    /// From 1.
+    /// The number of the line, counted from 1.
     pub line: usize,
     /// What is wrong there.
     pub cause: String,

@@ -7,9 +7,9 @@ use maelstrom_check::__private::format::truncated;
 
 const ESCAPE: char = '\u{1b}';
 
-/// The length of a quoted text, in characters.
+/// The maximum length of a quoted text, in characters.
 const MAX_EXCERPT: usize = 100;
-/// The number of names in a list.
+/// The maximum number of names that a message lists.
 const MAX_LISTED: usize = 12;
 
 /// Returns the beginning of a text for a message, with escapes for the characters that can't be seen.

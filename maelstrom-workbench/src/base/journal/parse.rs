@@ -8,9 +8,9 @@ use serde::Deserialize;
 use super::{Cause, Event, EventKind};
 use crate::base::envelope::split_id;
 
-/// The length from which on a message is remembered, in bytes.
+/// The minimum length of a message that is cached until its outcome, in bytes.
 const MIN_REMEMBERED: usize = 1_000;
-/// The size of all remembered messages, in bytes.
+/// The maximum total size of the cached messages, in bytes.
 const MAX_REMEMBERED: usize = 16 << 20;
 
 /// Parses lines in their order. A journal has each message twice, and a long one is parsed only when it is sent.

@@ -14,10 +14,10 @@ struct Seat {
     role: String,
     serves_clients: bool,
     presence: Presence,
-    /// From 0.
+    /// The version that the node runs, counted from 0.
     version: usize,
     last_version: usize,
-    /// The members when it joined, itself included. A founder has none.
+    /// The members at the time when the node joined, including the node itself. `None` for a founder.
     joined_with: Option<Vec<usize>>,
     is_founder: bool,
 }
@@ -70,7 +70,7 @@ impl Roster {
         self.seats[node].is_founder
     }
 
-    /// Whether a node has this role. Every node has `None`.
+    /// Whether a node has this role. A `role` of `None` matches every node.
     pub(crate) fn has_role(&self, node: usize, role: Option<&str>) -> bool {
         role.is_none_or(|role| self.seats[node].role == role)
     }
@@ -96,7 +96,7 @@ impl Roster {
         self.seats[node].joined_with.clone().unwrap_or_else(founders)
     }
 
-    /// Returns why a change of a node is impossible now, after its name: `is not a member`.
+    /// Returns why a change of a node is currently impossible, as a phrase that follows the node's name, such as `has left`.
     pub(crate) fn obstacle(&self, change: NodeChange, node: usize) -> Option<&'static str> {
         let seat = &self.seats[node];
 

@@ -3,15 +3,15 @@
 
 use super::Stream;
 
-/// Above this bound a draw stays random.
+/// The largest bound for which the result of a draw is dictated. Draws with a larger bound stay random.
 const MAX_DICTATED_BOUND: u64 = 1 << 12;
 
-/// The results of the draws below a bound, as digits that count down from the greatest result.
+/// Predetermined results for bounded draws. Each draw takes one digit, and the digit 0 stands for the greatest possible result.
 #[derive(Clone, Debug)]
 pub(crate) enum Dictation {
-    /// The digits of this number, the lowest first, with the bounds as their bases.
+    /// The digits of this number in mixed radix, least significant first. The bound of each draw is the base of its digit.
     Number(u64),
-    /// The greatest digits.
+    /// The greatest digit for every draw.
     Last,
 }
 

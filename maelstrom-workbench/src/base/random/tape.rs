@@ -27,7 +27,7 @@ impl Stream {
         self.tape.as_ref().map_or(&[], |tape| &tape.drawn)
     }
 
-    /// Whether the generator was used past the tape, as through [`rng`](Self::rng).
+    /// Whether any draw has bypassed the tape and used the generator directly, for example through [`rng`](Self::rng).
     pub(crate) fn has_untaped_draws(&self) -> bool {
         self.generator.get_word_pos() > 0
     }

@@ -32,7 +32,8 @@ use crate::{
 
 /// The time limit for one step of a program, besides its waits for a processor.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest single wait. One that takes longer counts as this much, since the workbench had no core.
+/// The timeout of one `poll` of a pipe. If a poll takes longer, the workbench itself was not scheduled, so only this much counts
+/// towards `STEP_TIMEOUT`.
 const MAX_WAIT: Duration = Duration::from_millis(200);
 /// The time of waiting for a program after which its CPU time is read again.
 const CHARGE_INTERVAL: Duration = Duration::from_millis(100);
@@ -54,11 +55,11 @@ pub(super) struct Connection {
     /// The commands that the next step sends.
     queued: Vec<u8>,
     answers: BufReader<ChildStdout>,
-    /// The core that it shares with its run, and the one to which it was last moved.
+    /// The CPU core that the program shares with its run. `place` is the core to which the program was last pinned.
     core: Option<Rc<SharedCore>>,
     place: Option<usize>,
     times: Times,
-    /// The answers of the current step so far.
+    /// The total size of the answers in the current step so far, in bytes.
     bytes: usize,
     lines: usize,
 }
@@ -70,7 +71,7 @@ struct Times {
     waited: Duration,
     step: Wait,
     helper: Helper,
-    /// The real time of waiting since the helper was charged.
+    /// The real time spent waiting for the program since its CPU time was last charged to this thread.
     uncharged: Duration,
 }
 
@@ -100,7 +101,7 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Makes all further steps on this core.
+    /// Makes the program run all further steps on this shared CPU core.
     pub(super) fn share(&mut self, core: Rc<SharedCore>) {
         self.core = Some(core);
     }

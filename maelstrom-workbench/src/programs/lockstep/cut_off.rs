@@ -13,13 +13,15 @@ use std::{
 
 use crate::base::{clock::AwakeInstant, signals::is_interrupted};
 
-/// The time that a timed run, or a single step, may have taken and still go on after a signal.
+/// The grace period for signals. A signal interrupts a step only once the timed run, or in a search the step itself, has taken
+/// this long.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// What the nodes of a run or of a search share. Once a step is cut off, their failures say nothing about them.
+/// Records, for all nodes of a run or a search, whether a signal has interrupted a step. After that, failures of nodes are not
+/// their fault.
 #[derive(Clone, Debug, Default)]
 pub(in crate::programs) struct CutOff {
-    /// The beginning of a timed run. A search stops by itself.
+    /// The start time of a timed run. `None` in a search, which stops by itself after a signal.
     start: Option<AwakeInstant>,
     has_happened: Arc<AtomicBool>,
 }

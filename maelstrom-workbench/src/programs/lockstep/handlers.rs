@@ -15,11 +15,11 @@ use crate::{
 /// The maximum size of the list of a program's handlers, in bytes. A search keeps it, and prints it.
 const MAX_LIST_BYTES: usize = 1 << 20;
 
-/// A list for each process that has started, with the name of its program.
+/// The handlers that have not run, for each process that has started, with the name of its program.
 #[derive(Clone, Default)]
 pub(in crate::programs) struct ProgramHandlers(Rc<RefCell<Vec<(String, ProcessHandlers)>>>);
 
-/// What a process has last answered with `unrun`.
+/// The handlers that a process has not run, according to its latest `unrun` answer.
 #[derive(Clone)]
 pub(in crate::programs) struct ProcessHandlers(Rc<RefCell<BTreeSet<DeclaredHandler>>>);
 
@@ -48,7 +48,7 @@ impl ProgramHandlers {
 }
 
 impl ProcessHandlers {
-    /// Takes the rest of an answer `unrun`. Returns `None` if that is no list of handlers.
+    /// Replaces the list with the JSON of an `unrun` answer. Returns `None` if that is not a valid list of handlers.
     pub(super) fn read(&self, json: &str) -> Option<()> {
         if json.len() > MAX_LIST_BYTES {
             return None;

@@ -14,7 +14,7 @@ use rustix::process::Pid;
 /// The time after which the system chooses the core again, since another program may be using this one.
 const ASSIGNMENT_LENGTH: Duration = Duration::from_millis(100);
 
-/// The cores on which runs of this process are, once for each.
+/// The CPU cores that the runs of this process use, with one entry for each run.
 static OCCUPIED: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 
 /// The core of the run on this thread. When it is dropped, the thread may use all of its cores again.
@@ -30,13 +30,13 @@ struct CoreAssignment {
 }
 
 impl SharedCore {
-    /// Returns `None` if the thread has no choice of cores.
+    /// Creates the core assignment of a run. Returns `None` unless the thread may use more than one core.
     pub(super) fn new() -> Option<Self> {
         let allowed = system::allowed_cores();
         (allowed.len() > 1).then(|| Self { allowed, assignment: Cell::new(None) })
     }
 
-    /// Prepares a step of a program, whose main thread is kept on the core in `place`.
+    /// Pins the main thread of a program to the run's core before a step. `place` records the core to which it is pinned.
     pub(super) fn bring(&self, program: Pid, place: &mut Option<usize>, now: Instant) {
         let assignment = self.assignment.get().unwrap_or_else(|| self.settle(now));
 

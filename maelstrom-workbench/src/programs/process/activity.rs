@@ -16,10 +16,11 @@ use rustix::process::{Pid, RawPid, Signal, WaitId, WaitIdOptions, waitid};
 
 use crate::{base::clock::AwakeInstant, harness::detectors::lag::ThreadWaits};
 
-/// A longer time between two readings counts as this much, since the workbench had no processor to read an answer.
+/// The most time that is counted between two readings. In a longer gap the workbench itself was not scheduled, so it could not
+/// have read an answer.
 const MAX_GAP: Duration = Duration::from_millis(100);
 
-/// The time that a program has had since some moment, without that in which the machine kept it waiting.
+/// A stopwatch for a program that excludes scheduler delay: the time in which the machine kept the program waiting.
 pub(in crate::programs) struct ProgramTime {
     /// The process group of the program, which may be a script around the node.
     group: Option<Pid>,

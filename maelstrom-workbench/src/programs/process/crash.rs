@@ -7,9 +7,9 @@ use maelstrom_check::__private::shortened_with_size;
 use super::stack_trace::{StackTrace, follows_cause, is_cause};
 use crate::base::history::without_numbers;
 
-/// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
+/// The number of last lines of stdout that the description of a crash shows, and of lines of stderr before a stack trace.
 const CONTEXT: usize = 3;
-/// The length of a line there, in characters.
+/// The maximum length of a line in the description of a crash, in characters.
 const MAX_SHOWN: usize = 300;
 
 /// A node that has ended by itself, with any exit status: nodes must run until they are killed.
@@ -50,7 +50,8 @@ impl Crash {
         }
     }
 
-    /// Returns the kind of its error, such as `KeyError`. The rest depends on the messages before it, so no two runs have the same.
+    /// Returns the kind of error with which the node crashed, such as `KeyError`. The rest of the error's text depends on the
+    /// preceding messages, so it differs between runs.
     pub(in crate::programs) fn kind_of_error(&self) -> String {
         let mut trace = StackTrace::default();
         self.stderr.iter().for_each(|line| trace.push(line.as_bytes()));
@@ -101,7 +102,7 @@ impl Crash {
     }
 }
 
-/// In Maelstrom's words.
+/// Describes the crash in the same words as Maelstrom does.
 impl fmt::Display for Crash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(

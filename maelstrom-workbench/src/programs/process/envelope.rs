@@ -42,7 +42,7 @@ pub(super) fn read(line: &[u8]) -> Result<NodeMessage<'_>, InvalidLine> {
     }
 }
 
-/// Most lines already have the normal form, and need only be validated.
+/// Parses a line that is already in normal form, as most lines are. Such a line only needs to be validated.
 fn read_usual(line: &str) -> Option<NodeMessage<'_>> {
     let Envelope { src, dest, body } = Envelope::split_without_id(line)?;
     if !body.starts_with('{') {

@@ -39,7 +39,7 @@ static HANDLERS: LazyLock<Handlers> = LazyLock::new(Handlers::register);
 static STATE: Mutex<State> =
     Mutex::new(State { groups: Vec::new(), runs: BTreeMap::new(), next_run: 0, steps: 0 });
 
-/// The handlers that stay. Default handlers, once replaced, do not return.
+/// The signal handlers, which stay installed for the life of the process, because the default handlers can't be restored.
 struct Handlers {
     /// The signals that were not ignored.
     signals: Vec<i32>,
@@ -52,10 +52,10 @@ struct Handlers {
 struct State {
     /// The process groups of all nodes.
     groups: Vec<Pid>,
-    /// One for each [`Interrupt`].
+    /// The listener of each live [`Interrupt`].
     runs: BTreeMap<u64, Listener>,
     next_run: u64,
-    /// The number of [`StepInProgress`].
+    /// The number of live [`StepInProgress`] guards.
     steps: usize,
 }
 
@@ -78,11 +78,11 @@ pub struct Interrupt {
     handlers: Vec<SigId>,
 }
 
-/// A step of a program in lock step. Between steps such a program ends with its input, but during one it may hang. So a signal
-/// waits until this is dropped, and the step has to look at [`Flags::pending`].
+/// A guard that defers signals during a step of a lock-step program. Between steps such a program exits when its input closes,
+/// but during a step it may hang. So a signal waits until this guard is dropped, and the step has to check [`Flags::pending`].
 pub(crate) struct StepInProgress(());
 
-/// A process group that is killed before a signal that has waited ends this program.
+/// The process group of a node, registered so that it is killed before a deferred signal ends this program.
 #[derive(Debug)]
 pub(crate) struct NodeGroup(Pid);
 
@@ -172,7 +172,8 @@ impl Drop for StepInProgress {
 }
 
 impl NodeGroup {
-    /// The child has to lead a group. Drop the result before waiting for the child, whose id may then be reused.
+    /// Registers the process group of a child, which must be the group's leader. Drop the result before waiting for the child,
+    /// whose id may then be reused.
     pub(crate) fn of(child: &Child) -> Self {
         let group = Pid::from_child(child);
         State::lock().groups.push(group);
@@ -208,7 +209,7 @@ impl State {
         STATE.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes a change. Then it ends the program if a signal has come that no run takes care of.
+    /// Changes the state under its lock. Then ends the program if a signal is pending that no run handles.
     fn change<T>(change: impl FnOnce(&mut Self) -> T) -> T {
         let mut state = Self::lock();
         let result = change(&mut state);

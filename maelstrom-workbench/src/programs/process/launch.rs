@@ -18,7 +18,7 @@ use crate::base::input::printable;
 
 const SHELL: &str = "/bin/sh";
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-/// The number of bytes by which systems tell a script.
+/// The number of bytes at the start of a file that operating systems read to recognise a script.
 const HEAD_BYTES: u64 = 256;
 /// Limits of open files, of which the first that the system accepts is taken. The second is the most that macOS is sure to accept.
 /// Nodes inherit the limit, and some runtimes start slowly under a much higher one.

@@ -113,7 +113,7 @@ impl LineReader {
         }
     }
 
-    /// Whether to give up on a line that has not ended yet. Only one that can be a message is worth more than a chunk.
+    /// Whether to give up on a line that has not ended yet. A line may exceed one chunk only if it begins like a message.
     fn is_too_long(&self, line: &[u8]) -> bool {
         let is_hopeless = line.len() > CHUNK_SIZE && !begins_like_message(&line[..CHUNK_SIZE]);
         line.len() > self.limit || is_hopeless || self.is_out_of_memory

@@ -325,7 +325,8 @@ impl<'w> Processes<'w> {
     }
 }
 
-/// Whether a run has tested what nodes do by themselves, such as an election. If they did nothing, it has tested nothing.
+/// Whether a run deliberately had no client load, and tested what nodes do by themselves, such as an election. That requires
+/// messages between nodes: without any, the run has tested nothing.
 fn is_test_without_load(cluster: &Cluster<'_>) -> bool {
     let has_operations = cluster.run().history.outline().invocations().next().is_some();
     cluster.config.rate <= 0.0

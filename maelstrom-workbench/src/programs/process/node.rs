@@ -139,7 +139,7 @@ impl NodeProcess {
         Ok(node)
     }
 
-    /// Returns what it wrote before it ended by itself.
+    /// Returns the report of a crash, with what the node wrote before it exited.
     pub(super) fn crash(&self, exit: Exit) -> Crash {
         Crash {
             node: self.name.clone(),
@@ -150,7 +150,7 @@ impl NodeProcess {
         }
     }
 
-    /// Returns what is wrong with its script, unless that has evidently run.
+    /// Returns what is wrong with the node's script, unless its output shows that the script has run.
     pub(super) fn defect(&self) -> Option<String> {
         launch::defect_of(&self.path).filter(|_| self.last_output.lines().is_empty())
     }
@@ -253,7 +253,7 @@ impl NodeProcess {
         Ok(fill)
     }
 
-    /// Adds a line of the workbench's to its log, after its name.
+    /// Adds a note from the workbench to the node's log. The text follows the node's name.
     pub(super) fn note(&mut self, text: &str) {
         let line = format!("--- maelstrom-workbench: {} {text}\n", self.name);
 

@@ -144,11 +144,11 @@ fn conclude(commanded: &Trial, ordinary: &Trial) -> Option<ProgramKind> {
     }
 }
 
-/// A copy of the program that was given one line.
+/// A probed copy of the program, which was sent one line of input.
 struct Trial {
     process: NodeProcess,
     time: ProgramTime,
-    /// The last reading of that.
+    /// The time for which this copy has run, as of the last reading.
     age: Duration,
     is_answer: fn(&str) -> bool,
     other_lines: usize,

@@ -43,16 +43,16 @@ pub struct NodeProgram {
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Programs {
-    /// There is at least one.
+    /// The roles with their programs. There is at least one.
     roles: Vec<Role>,
-    /// Without the versions, and the default for clients.
+    /// The layout as the user has set it, without the versions and without the default role for clients.
     given: Layout,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Role {
     name: String,
-    /// Oldest first. There is at least one.
+    /// The versions of the role's program, oldest first. There is at least one.
     versions: Vec<NodeProgram>,
 }
 

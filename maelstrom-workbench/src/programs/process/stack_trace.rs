@@ -4,7 +4,7 @@
 
 use super::lines::excerpt;
 
-/// The number of lines of a trace that are kept.
+/// The maximum number of lines of a trace that are kept.
 const MAX_LINES: usize = 24;
 
 const PYTHON: &str = "Traceback (most recent call last):";
@@ -110,8 +110,8 @@ fn is_pointer(line: &[u8]) -> bool {
     !marks.is_empty() && marks.iter().all(|mark| *mark == b'^')
 }
 
-/// Whether a line of a trace can be the one that says what went wrong. Python writes it after the frames, which it indents,
-/// and Rust after the place.
+/// Whether a line of a stack trace can be the error message. Python writes the message after the indented frames, and Rust after
+/// the source location.
 pub(super) fn is_cause(line: &[u8]) -> bool {
     let is_indented = line.first().is_none_or(u8::is_ascii_whitespace);
     !is_indented && !line.ends_with(b":")

@@ -6,7 +6,8 @@ use std::{sync::Arc, time::Duration};
 
 use crate::timed::{cluster::Cluster, config::ClusterOptions};
 
-/// Messages wait until a node has only this much time left to answer its `init`, since it may need one of them for that.
+/// Messages are held back until a node has only this much time left to answer its `init`, since it may need one of them to
+/// answer.
 const TIME_LEFT: Duration = Duration::from_secs(5);
 /// The size of the waiting messages, in bytes, beyond which they are delivered.
 const MAX_WAITING_BYTES: usize = 1 << 20;
@@ -19,7 +20,8 @@ pub(super) struct Waiting {
 }
 
 impl Waiting {
-    /// Begins to wait for a node that was just started. In Maelstrom no message waits.
+    /// Creates an empty queue for a node that was just started. Returns `None` in compatibility mode, since Maelstrom holds back
+    /// no messages.
     pub(super) fn unless_compat(config: &ClusterOptions) -> Option<Self> {
         (!config.compat).then(Self::default)
     }

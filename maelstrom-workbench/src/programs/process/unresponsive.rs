@@ -21,7 +21,7 @@ use crate::{
 
 /// How long a node gets to show that it is only slow.
 const SLOW_REPLY_TIMEOUT: Duration = Duration::from_millis(300);
-/// How long it gets to end after its input, which flushes its output.
+/// How long a node gets to exit after its input is closed. Exiting flushes its output.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -68,7 +68,8 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
     }
 }
 
-/// Finds that the system has stopped it for using the terminal, which only the process group in the foreground may.
+/// Returns the mistake if the operating system has stopped the node for using the terminal, which only the foreground process
+/// group may do.
 pub(super) fn stop_by_terminal(process: &NodeProcess, node: usize) -> Option<Mistake> {
     let description = "was stopped because it used the terminal";
     let fix = "a node can't ask for a password or any other input there, so do that before the test";

@@ -23,16 +23,16 @@ const LONG_WAIT: Duration = Duration::from_secs(1);
 /// One way to make a run smaller.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Change {
-    /// Only the operations that the checker names, the faults at their time, and waits of at most this length.
+    /// Keeps only the operations that the checker names and the faults around them, and limits each wait to this length.
     Focus(Duration),
-    /// Only the operations that the checker names.
+    /// Keeps only the operations that the checker names.
     NamedOperations,
-    /// Nothing after the operations that the checker names.
+    /// Removes everything after the operations that the checker names.
     EndAfterNamed,
     WithoutFaults(Piece),
     WithoutOperations(Piece),
     WithoutNodes(Vec<String>),
-    /// Only the nodes that have operations, and this many others.
+    /// Keeps only the nodes that have operations, and this many others.
     IdleNodes(usize),
     /// This many clients for each node.
     Clients(usize),
@@ -52,7 +52,8 @@ pub(crate) struct Piece {
 }
 
 impl Change {
-    /// Returns the changes of a run, each with a number N: it removes about an N-th of something.
+    /// Returns the changes that can be tried on a run. Each comes with a number N: it removes about an N-th of the operations,
+    /// faults or whatever else it reduces.
     pub(super) fn all(run: &Run) -> Vec<(Self, usize)> {
         let schedule = &run.schedule;
         let mut all = vec![
@@ -170,8 +171,8 @@ fn with_waits(schedule: &Schedule, maximum: impl Fn(usize) -> Duration) -> Sched
     shorter
 }
 
-/// Returns the schedule up to a time. Faults that go on then end at that time, and not with the last reply,
-/// which would race with the messages that they are to drop.
+/// Returns the schedule cut off at `end`. Faults that are still active end at that time, and not with the last reply, which would
+/// race with the messages that they are meant to drop.
 fn until(schedule: &Schedule, end: Duration) -> Schedule {
     let mut shorter = ending_at(schedule, end);
     for step in &mut shorter.steps {

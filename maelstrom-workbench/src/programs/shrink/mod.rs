@@ -19,7 +19,7 @@ use crate::{
     timed::config::ClusterOptions,
 };
 
-/// How often a change of the same run has to miss before it is given up.
+/// How often a change of the same run may fail to reproduce the failure before it is given up.
 const MAX_TRIES: u32 = 3;
 
 /// A search for a smaller run of processes. Its best run has really failed, and is never repeated.
@@ -31,7 +31,7 @@ pub struct RealTimeSearch<'w> {
     /// The smallest failing run so far; at first the original one.
     best: Shrunk,
     is_smaller: bool,
-    /// How often each change was tried: on the best run, and on any run without success.
+    /// How often each change was tried on the best run. `misses` counts the unsuccessful tries on any run.
     tries: BTreeMap<Change, u32>,
     misses: BTreeMap<Change, u32>,
 }
@@ -163,7 +163,7 @@ impl Symptom {
     }
 }
 
-/// Returns what orders runs by size. Time is rounded, so that its noise is no progress.
+/// Returns the key by which runs are ordered by size. The duration is rounded, so that timing noise does not count as progress.
 fn extent(run: &Run) -> (usize, usize, usize, u128) {
     let schedule = &run.schedule;
     let end = schedule.length();

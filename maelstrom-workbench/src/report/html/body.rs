@@ -15,9 +15,9 @@ use crate::base::{
     keyed::KEY_OF_LOAD,
 };
 
-/// The length of a body, and of a name, in bytes.
+/// The maximum length of a body's summary, and of a name, in bytes.
 const MAX_TEXT: usize = 160;
-/// The length of a body that is shown whole, in bytes.
+/// The maximum length of a body that is shown whole, in bytes.
 const MAX_BODY: usize = 4_000;
 /// The type of a message that has none.
 const NO_TYPE: &str = "?";
@@ -92,7 +92,7 @@ impl<'l> Line<'l> {
         fields.filter(|(name, _)| !matches!(*name, "type" | "msg_id" | "in_reply_to"))
     }
 
-    /// Returns these fields as text, cut: `message: 7, seen: [1,2]`.
+    /// Returns a short summary of the body's fields other than the type and the ids: `message: 7, seen: [1,2]`.
     fn text(&self) -> String {
         let mut fields = String::new();
         for (name, value) in self.fields() {
@@ -129,12 +129,12 @@ pub(super) struct Caption {
 pub(super) enum Kept {
     /// The whole message, as JSON. Most are never shown, and so need no caption.
     Line(Arc<str>),
-    /// One whose body is too long to be shown whole.
+    /// Only the caption, for a message whose body is too long to be shown whole.
     Caption(Box<Caption>),
 }
 
 impl Kept {
-    /// `line` was read from `json`.
+    /// Keeps the whole message, or only its caption if the body is too long. `line` is the parsed form of `json`.
     pub(super) fn new(json: &Arc<str>, line: &Line<'_>) -> Self {
         let values: usize = line.body.0.iter().map(|(_, value)| value.get().len()).sum();
         if values > MAX_BODY { Self::Caption(Box::new(line.caption())) } else { Self::Line(Arc::clone(json)) }

@@ -12,7 +12,7 @@ use crate::base::journal::{Cause, Event};
 /// for each request without a reply.
 #[derive(Debug, Default)]
 pub(super) struct Causality {
-    /// The operations of messages.
+    /// For each message id, the index of the operation that caused the message.
     operations: HashMap<u64, usize>,
     /// Requests without a reply, by sender, receiver and `msg_id`.
     requests: HashMap<(usize, usize, u64), u64>,

@@ -6,12 +6,13 @@ use std::collections::BTreeSet;
 use super::{Delivery, MessageRow, Operation, ReportData, StoryStep, StoryTarget, micros, text};
 use crate::{base::journal::Cause, harness::possible_cause::PossibleCause};
 
-/// The number of messages with a lost value that are steps.
+/// The maximum number of stopped messages with a lost value that the story of a failure lists.
 const MAX_STOPPED: usize = 3;
-/// The length of a value, in bytes.
+/// The maximum length of a value, in bytes.
 const MAX_VALUE: usize = 80;
 
-/// Returns the text of an operation that shows the failure, with its name in a cycle, and with what it misses or its last request.
+/// Extends the description of an operation that shows the failure. Adds its name if it is in a cycle of transactions, and the
+/// values that it misses or else its last request.
 pub(super) fn with_evidence(data: &ReportData, index: usize, text: &str) -> String {
     let transaction = data.cycle.iter().flat_map(|cycle| &cycle.transactions).find(|txn| txn.index == index);
     let name = transaction.map_or_default(|transaction| format!("{}, ", transaction.name));
@@ -22,7 +23,7 @@ pub(super) fn with_evidence(data: &ReportData, index: usize, text: &str) -> Stri
     format!("{name}{text}{}", detail.unwrap_or_default())
 }
 
-/// `it misses 3 and 2 more`.
+/// Describes the values that a read misses, such as `it misses 3 and 2 more`.
 fn missed_values(data: &ReportData, index: usize) -> Option<String> {
     let missing =
         data.missing_values.iter().find(|missing| missing.operation == index && missing.count > 0)?;
@@ -57,7 +58,7 @@ fn last_request(data: &ReportData, operation: &Operation) -> Option<String> {
     Some(format!("{} {} → {answer}", request.kind(), text::cut(request.text(), MAX_VALUE)))
 }
 
-/// Returns the last write of the value that the operation returned which can't be linearized.
+/// If a read can't be linearized, returns the index of the last earlier write of the value that the read returned.
 pub(super) fn stale_write(data: &ReportData) -> Option<usize> {
     let failure = data.linearization_failure.as_ref()?;
     let read = find(data, failure.index).filter(|operation| operation.f == "read")?;

@@ -25,7 +25,7 @@ pub(super) fn compact_json(json: &str, max: usize) -> String {
     out
 }
 
-/// Appends a string, after its first quote.
+/// Appends the compact form of a JSON string to `out`. `rest` begins after the string's opening quote.
 fn string(rest: &mut std::str::Chars<'_>, room: usize, out: &mut String) {
     let all = rest.as_str();
     let mut is_escaped = false;

@@ -29,9 +29,9 @@ use crate::{
     report::findings::{Reduction, TurningPoint},
 };
 
-/// The number of sentences in a list.
+/// The maximum number of sentences in a list.
 const MAX_SENTENCES: usize = 50;
-/// The length of a sentence, in bytes.
+/// The maximum length of a sentence, in bytes.
 const MAX_SENTENCE: usize = 4_000;
 
 /// How a run was made. The run itself does not know.
@@ -49,7 +49,7 @@ pub struct RunInfo {
     pub shrunk: Option<Reduction>,
     /// A link to the report of that failing run.
     pub whole_run: Option<String>,
-    /// The event at which it was lost, or that failing run if it was shrunk.
+    /// The event at which failure became inevitable. For a shrunk run, it refers to the original failing run.
     pub turning_point: Option<TurningPoint>,
 }
 
@@ -308,7 +308,8 @@ impl ReportData {
         omissions
     }
 
-    /// Removes half of what is shown one by one, farthest from the failure. The steps of the story stay.
+    /// Halves the individually shown messages, operations, values and faults, to make the page smaller. Items near the failure
+    /// and the steps of the story are kept.
     pub(super) fn thin(&mut self) {
         let focus = self.focus.unwrap_or(i64::MIN);
         // The messages were sampled around the same time.
@@ -329,7 +330,7 @@ impl ReportData {
         self.faults.truncate(self.faults.len() / 2 + 1);
     }
 
-    /// Returns the positions of half of the targets around `at`, and of those that the story has.
+    /// Returns the indices of the targets to keep: the half around `at`, and the targets that the story refers to.
     fn half(&self, at: usize, targets: impl ExactSizeIterator<Item = StoryTarget>) -> Vec<usize> {
         let near = window(at, targets.len(), targets.len() / 2);
         // In the end the steps go as well, or a page that is still too large would be thinned for ever.

@@ -13,7 +13,7 @@ use crate::{
     },
 };
 
-/// The number of missing values that are listed.
+/// The maximum number of missing values that are listed.
 const MAX_LISTED_VALUES: usize = 200;
 
 /// When a run failed, and what shows it.
@@ -26,7 +26,7 @@ pub(super) struct Focus {
 }
 
 impl Focus {
-    /// The first problem, or else the first finding of a checker, when the last of its operations began.
+    /// Finds when a run failed: at its first problem, or else when the last operation of the first checker's finding began.
     pub(super) fn of(run: &Run) -> Self {
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
         let result = results.find(|check_result| check_result.verdict() != Verdict::Valid);
@@ -72,7 +72,7 @@ impl Run {
         /// The time before the first operation that shows the failure, and the longest time until the last one.
         const BEFORE: Duration = Duration::from_millis(200);
         const MAX_LENGTH: Duration = Duration::from_secs(4);
-        /// The number of steps up to which it is the whole run.
+        /// The number of steps up to which the window covers the whole run.
         const SHORT_RUN: u64 = 2_000;
         if self.steps <= SHORT_RUN {
             return Duration::ZERO..=Duration::MAX;

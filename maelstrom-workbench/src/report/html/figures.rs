@@ -22,7 +22,7 @@ impl ReportData {
     }
 }
 
-/// Returns the one figure that needs no journal.
+/// Returns the figure of the charts, which is the only figure that needs no journal.
 pub(crate) fn history_figure(run: &Run) -> (String, Value) {
     ("charts".to_owned(), chart_figures(&charts(run)))
 }

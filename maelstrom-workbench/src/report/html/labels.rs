@@ -16,7 +16,7 @@ use crate::{
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Labels {
-    /// By the description of a fault.
+    /// The label of each fault, keyed by the fault's description.
     faults: BTreeMap<String, FaultLabel>,
     /// The names of the error replies, by the indices of their invocations.
     errors: BTreeMap<usize, String>,
@@ -30,7 +30,7 @@ pub(super) struct Labels {
 #[derive(Clone, Debug, Serialize)]
 struct FaultLabel {
     kind: Shape,
-    /// For a picture that shows the node.
+    /// The fault's label in a diagram that already shows which node is affected.
     label: String,
 }
 
@@ -60,7 +60,7 @@ impl Labels {
         labels
     }
 
-    /// Whether it is the loss or the delay of one message.
+    /// Whether a fault is the loss or the delay of one message, and is therefore shown at that message.
     pub(super) fn shows_at_its_message(&self, fault: &FaultWindow) -> bool {
         self.faults.get(&fault.what).is_some_and(|label| matches!(label.kind, Shape::Message))
     }
@@ -113,7 +113,7 @@ fn error_names(run: &Run) -> BTreeMap<usize, String> {
     names
 }
 
-/// The explanation of a problem also has its time.
+/// Returns the explanations that only repeat the headline and add the problem's time.
 fn same_as_headline(run: &Run, headline: &str) -> BTreeSet<String> {
     let problems = run.problems.iter().filter(|problem| problem.text.eq_ignore_ascii_case(headline));
     problems.map(|problem| run.clock().reason(problem).to_string()).collect()

@@ -9,9 +9,9 @@ use std::{
 use maelstrom_check::__private::CompactSort;
 use serde::Serialize;
 
-/// The number of files.
+/// The maximum number of log files in a page.
 const MAX_FILES: usize = 1_000;
-/// The end of one file that a page has, and the ends of all files, in bytes.
+/// The maximum size of the tail of one log file in a page, in bytes. `MAX_ENDS` limits the total of all tails.
 const MAX_END: u64 = 16_000;
 const MAX_ENDS: u64 = 400_000;
 
@@ -22,12 +22,12 @@ pub struct LogFiles(Vec<LogFile>);
 #[derive(Clone, Debug, Serialize)]
 struct LogFile {
     node: String,
-    /// From the folder of the report if it is linked, and otherwise from the root.
+    /// The file's path: relative to the report's folder if the file is linked, and otherwise absolute.
     path: String,
     is_linked: bool,
     bytes: u64,
     end: String,
-    /// Whether there is more before the end.
+    /// Whether the file has more text before the tail that is shown.
     is_cut: bool,
 }
 
@@ -76,13 +76,13 @@ impl LogFile {
     }
 }
 
-/// A pipe could block, and a link could bring any file of the machine into the page.
+/// Whether an entry is a regular `.log` file. A pipe could block, and a link could bring any file of the machine into the page.
 fn is_log(entry: &DirEntry) -> bool {
     entry.file_type().is_ok_and(|kind| kind.is_file())
         && entry.path().extension().is_some_and(|extension| extension == "log")
 }
 
-/// Removes the first line, unless it is the only one.
+/// Removes the first line of a file's tail, which may be incomplete, unless it is the only line.
 fn without_cut_line(text: &[u8]) -> &[u8] {
     memchr::memchr(b'\n', text.trim_ascii_end()).map_or(text, |at| &text[at + 1..])
 }

@@ -11,17 +11,18 @@ use std::{
 
 use crate::base::debug_text::{Bracketed, Item, Key};
 
-/// The length up to which states stay whole, and that up to which a value in a longer one does, in bytes.
+/// The length in bytes up to which states are not abridged. `MAX_WHOLE_VALUE` is that limit for a value inside a longer state.
 const MAX_WHOLE_STATE: usize = 10_000;
 const MAX_WHOLE_VALUE: usize = 500;
-/// The number of entries that stay at each end of a collection, and at each end of the many that one step changes.
+/// The number of entries that are kept at each end of a collection, and at each end of a long list of entries that one step
+/// changes.
 const END_ENTRIES: usize = 3;
 const END_CHANGES: usize = 20;
 /// The number of fields up to which a struct or a tuple keeps all.
 const MAX_FIELDS: usize = 200;
 /// The number of bytes that stay on each side of a difference between texts without entries.
 const CONTEXT: usize = 60;
-/// The number of brackets that are opened. Each takes a pass over its text.
+/// The maximum depth of nested brackets that are abridged. Each level takes a pass over its text.
 const MAX_DEPTH: usize = 16;
 
 /// The positions of two texts that are compared.
@@ -49,7 +50,7 @@ pub(super) fn distinct<'t>(texts: impl IntoIterator<Item = &'t str>) -> (Vec<&'t
     (different, positions)
 }
 
-/// Abridges what the states have at one place. A state that has nothing there has an empty text.
+/// Abridges the values that the states have at the same path. The text is empty for a state that has no value there.
 fn values(texts: &[&str], compared: &[Pair], depth: usize) -> Vec<String> {
     if depth == MAX_DEPTH || texts.iter().all(|text| text.len() <= MAX_WHOLE_VALUE) {
         return texts.iter().map(ToString::to_string).collect();
@@ -103,7 +104,7 @@ fn kept_keys<'t>(collections: &[Option<Bracketed<'t>>], compared: &[Pair]) -> Ha
     kept
 }
 
-/// Abridges the long values of the entries that are kept. Returns them by key, with one for each collection.
+/// Abridges the long values of the entries that are kept. Returns, for each key, the abridged value in each collection.
 fn long_entries<'t>(
     collections: &[Option<Bracketed<'t>>],
     kept: &HashSet<Key<'t>>,

@@ -31,7 +31,7 @@ pub(crate) struct EarlierSteps {
 /// A message or a node, with what can happen to it.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct MenuEntry {
-    /// As a trace has it.
+    /// The message or the node, as it is written in a trace.
     pub(crate) subject: String,
     /// The kind of the message, or the name of the node.
     pub(crate) name: String,
@@ -53,7 +53,7 @@ pub(crate) struct Anchor {
 }
 
 impl Menu {
-    /// Returns the menu of controls that a program has filled in, and that have only whole texts.
+    /// Builds a menu from `Controls` that a program has filled in. These have no short labels, so each link shows its full text.
     pub(super) fn of_texts(controls: &Controls) -> Self {
         let anchors = |links: &[(String, String)]| {
             links.iter().map(|(text, address)| Anchor::new(text, text, address.clone())).collect()
@@ -71,7 +71,7 @@ impl Menu {
         }
     }
 
-    /// Returns controls with the whole texts of this menu.
+    /// Returns `controls` with its links replaced by the links of this menu, under their full texts.
     pub(super) fn add_texts_to(&self, controls: Controls) -> Controls {
         let texts =
             |anchors: &[Anchor]| anchors.iter().map(|it| (it.title.clone(), it.address.clone())).collect();

@@ -25,12 +25,12 @@ use crate::{
     harness::record::Run,
 };
 
-/// The number of message types, and of pairs of nodes, that are counted separately.
+/// The maximum number of message types, and of pairs of nodes, that are counted separately.
 const MAX_COUNTED: usize = 2_000;
 /// The number of messages whose whole bodies are kept, and their size together, in bytes.
 const MAX_BODIES: usize = 4_000;
 const MAX_BODIES_SIZE: usize = 1_000_000;
-/// The name under which all further ones are counted.
+/// The name under which message types and pairs of nodes beyond `MAX_COUNTED` are counted together.
 const OTHERS: &str = "(others)";
 /// The time after a lost value was added in which the messages that should have spread it are expected, in µs.
 pub(super) const LOSS_TIME: i64 = 5_000_000;
@@ -289,7 +289,7 @@ fn is_pinned(evidence: &[usize], propagation: Option<&Tracker>) -> impl Fn(&Samp
     }
 }
 
-/// Returns the counts of a key, or of all others if there are too many.
+/// Returns the counts of `key`, or those of `others` if the key is new and there are already too many keys.
 fn counted<K: Eq + Hash, C: Default>(counts: &mut HashMap<K, C>, key: K, others: K) -> &mut C {
     let key = if counts.len() >= MAX_COUNTED && !counts.contains_key(&key) { others } else { key };
     counts.entry(key).or_default()

@@ -75,7 +75,8 @@ fn history_time(time: Duration, history_start: Duration) -> i64 {
     time.saturating_sub(start).div_euclid(1_000)
 }
 
-/// Returns the places of at most `max` things out of `count`, most of them before `at`: what came before explains most.
+/// Returns a range of at most `max` of `count` indices around `at`. Most of the range lies before `at`, because earlier events
+/// explain most.
 fn window(at: usize, count: usize, max: usize) -> Range<usize> {
     let start = at.saturating_sub(max / 4 * 3).min(count.saturating_sub(max));
     start..count.min(start + max)

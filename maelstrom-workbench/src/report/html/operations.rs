@@ -8,13 +8,13 @@ use crate::{
     harness::record::Run,
 };
 
-/// The number of operations that are shown one by one.
+/// The maximum number of operations that are shown one by one.
 pub const MAX_OPERATIONS: usize = 20_000;
-/// The number of those that show the failure, and are shown however far they are from it.
+/// The maximum number of operations that are shown as evidence of the failure, however far they are from it.
 const MAX_FAR: usize = 100;
-/// The length of a value, in bytes.
+/// The maximum length of a value, in bytes.
 const MAX_VALUE: usize = 400;
-/// The length of a value of an operation that shows the failure, in bytes.
+/// The maximum length of a value of an operation that shows the failure, in bytes.
 const MAX_EVIDENCE_VALUE: usize = 8_000;
 
 /// An operation of a client. Times are in µs by the history's clock.

@@ -26,9 +26,9 @@ use crate::{
     },
 };
 
-/// The size of a page, in bytes.
+/// The maximum size of a page, in bytes.
 pub const MAX_PAGE_SIZE: usize = 5_000_000;
-/// Higher levels take twice the time, and save a tenth.
+/// The compression level of a page's data. Higher levels take twice the time, and save only a tenth of the size.
 const COMPRESSION_LEVEL: u8 = 4;
 
 /// Returns the page that lists the runs of a store. It reads them from `/runs.json`; `viewer/runs.js` has their type.
@@ -50,19 +50,19 @@ pub struct ReportPage {
     statuses: Vec<ShownStatus>,
     #[serde(skip)]
     step_details: Vec<StepDetails>,
-    /// Empty until it is known which messages fit.
+    /// The table of the nodes' steps. Empty until it is known which messages fit into the page.
     table: Table,
     legal_order: Option<LegalOrder>,
     labels: Labels,
-    /// By process, for those that have one.
+    /// The names of the clients that have one, keyed by process number.
     client_names: BTreeMap<u64, String>,
     bytes: Option<StoredBytes>,
     log_files: LogFiles,
-    /// By how much the times that simulated nodes have in those files are ahead of the page's, in µs.
+    /// The offset of the timestamps in the log files of simulated nodes from the page's times, in µs. The files are ahead.
     log_lead: i64,
-    /// Set in the step debugger.
+    /// The menu of the step debugger, if the page is shown in it.
     menu: Option<Menu>,
-    /// Set if it shows a history alone.
+    /// The file of the history, if the page shows a history without its run.
     file: Option<HistoryOrigin>,
 }
 
@@ -205,7 +205,8 @@ impl ReportData {
     }
 }
 
-/// A client has a process, and so a lane, for each node that it has called. This adds the node to the names that would be equal.
+/// Returns the name of each client's lane, by process. A client has a process, and so a lane, for each node that it has called,
+/// so the node is added to names that would otherwise be equal.
 fn names_of_lanes(run: &Run) -> BTreeMap<u64, String> {
     let names = client_names(&run.history);
     let mut counts = BTreeMap::<&String, usize>::new();

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use super::{FaultWindow, micros, text};
 use crate::base::history::{History, Kind, Operation, Process};
 
-/// The length of the name or the value of an action, in bytes.
+/// The maximum length of the name or the value of an action, in bytes.
 const MAX_TEXT: usize = 200;
 
-/// The verbs that end faults, each with the verbs that begin these. What follows the verb is the subject: `stop-partition`.
+/// The verbs that end faults, each with the verbs that begin those faults. In an action such as `stop-partition`, the subject
+/// follows the verb.
 const ENDINGS: [(&str, &[&str]); 7] = [
     ("stop", &["start", "partition", "isolate"]),
     ("start", &["kill", "crash", "stop"]),
@@ -75,7 +76,7 @@ pub(super) fn windows(history: &History) -> Vec<FaultWindow> {
     faults
 }
 
-/// Whether a subject is what should be running, so that the fault is to stop it.
+/// Whether the subject of an action is something that should be running, such as a node, so that stopping it begins a fault.
 fn is_process(subject: &str) -> bool {
     ["node", "server", "master", "db"].iter().any(|name| subject.ends_with(name))
 }

@@ -8,11 +8,12 @@ use maelstrom_check::__private::CompactSort;
 use super::{Delivery, body::Kept, causality::Origin};
 use crate::base::journal::Cause;
 
-/// The number of messages that are shown one by one.
+/// The maximum number of messages that are shown one by one.
 pub const MAX_MESSAGES: usize = 100_000;
-/// The number of those that were sent before the focus, if there are more after it. What came before explains most.
+/// The maximum number of sampled messages from before the failure, if there are more messages after it. They get the larger
+/// share, because earlier messages explain most.
 const MAX_BEFORE: usize = MAX_MESSAGES / 4 * 3;
-/// The number of messages that belong to the failure and are far from the focus.
+/// The maximum number of messages that are kept far from the time of the failure because they belong to it.
 const MAX_PINNED: usize = 5_000;
 
 /// A message with its outcome. Times are in µs by the history's clock.
@@ -34,7 +35,7 @@ pub(super) struct MessageSample {
     /// The time of the failure.
     focus: i64,
     around: VecDeque<SampledMessage>,
-    /// How many of those were sent before the focus.
+    /// The number of messages in `around` that were sent before the failure.
     before: usize,
     /// Messages in flight that did not fit. Whether they belong to the failure is known at their end only.
     in_flight: BTreeMap<u64, SampledMessage>,

@@ -18,12 +18,12 @@ use crate::harness::{
     record::{NodeState, Run, StatusChange},
 };
 
-/// The number of log lines, and the length of one, in bytes.
+/// The maximum number of log lines. `MAX_LOG` limits the length of each, in bytes.
 const MAX_LOGS: usize = 3_000;
 const MAX_LOG: usize = 500;
-/// The length of a status, and of the names of a step's timers, in bytes.
+/// The maximum length of a status, and of the names of a step's timers, in bytes.
 const MAX_STATUS: usize = 100;
-/// The length of all different states, once they are abridged, in bytes.
+/// The maximum total length of all different states, once they are abridged, in bytes.
 const MAX_STATES_SIZE: usize = 8_000_000;
 
 /// A log line of a node.
@@ -55,7 +55,7 @@ pub(super) struct ShownStatus {
     pub(super) status: String,
 }
 
-/// What [`States`] lack of a step.
+/// The details of a step that [`States`] does not have.
 #[derive(Clone, Debug)]
 pub(super) struct StepDetails {
     /// The handlers that ran in the step, if it handled no message and they are known.

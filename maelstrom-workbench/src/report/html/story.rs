@@ -9,9 +9,9 @@ use super::{Delivery, MessageRow, ReportData, clues, history_time, micros};
 pub use crate::harness::record::StoryTarget;
 use crate::harness::record::{Diagnostic, DiagnosticKind, Entry, Run, StoryExtent};
 
-/// The number of problems that are steps, and of operations that show the failure.
+/// The maximum number of problems that the story lists, and also of operations that show the failure.
 const MAX_EVIDENCE: usize = 9;
-/// The number of different errors that are steps.
+/// The maximum number of different errors that the story lists.
 const MAX_ERRORS: usize = 3;
 
 /// A step on the way to a failure.
@@ -104,7 +104,7 @@ fn take_last_evidence(steps: &mut Vec<StoryStep>, data: &ReportData) -> Option<S
     Some(StoryStep { time: completed.unwrap_or(step.time), ..step })
 }
 
-/// Returns the failure of a run whose checker blames no operation.
+/// Returns the story's step for the failure of a run whose checker blames no operation.
 fn finding(run: &Run, data: &ReportData) -> Option<StoryStep> {
     let text = data.explanations.first().filter(|_| run.has_story())?;
 
@@ -128,8 +128,8 @@ fn problems(run: &Run, data: &ReportData) -> Vec<StoryStep> {
     told.take(MAX_EVIDENCE).map(step).collect()
 }
 
-/// Returns the message that was delivered at the time of a problem such as a malformed reply, or else sent.
-/// Unless there is exactly one, it returns the node that failed.
+/// Returns what the story links to for a problem such as a malformed reply: the message that was delivered, or else sent, at the
+/// problem's time. Unless there is exactly one such message, returns the failed node, or else the run.
 fn target_at(time: i64, data: &ReportData, problem: &Diagnostic) -> StoryTarget {
     // Both times were rounded to µs.
     let is_then = |other: i64| (other - time).abs() <= 1;

@@ -20,7 +20,8 @@ const LATE_FACTOR: i64 = 4;
 /// The number of the message of a step that has none.
 const NO_MESSAGE: i64 = -1;
 
-/// Times are in µs by the history's clock. Messages are given by their positions in the report.
+/// The table of the nodes' steps in a report. Times are in µs by the history's clock. Messages are given by their positions in
+/// the report.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Table {
     /// In the order of time.
@@ -41,9 +42,9 @@ struct NodeEvent {
     /// The positions of the texts of its states, before and after.
     texts: [Option<usize>; 2],
     message: Option<usize>,
-    /// What it has handled, if the report has no message for that.
+    /// The timers that the step handled, if the report has no message for the step.
     timer: String,
-    /// `start` or `restart`, if its state is that after one.
+    /// `start` or `restart`, if the event shows the node's state right after it has started or restarted.
     start: Option<&'static str>,
     replies: Vec<usize>,
     /// The node's status, if that is new.
@@ -74,7 +75,7 @@ enum BandKind {
     Failure,
 }
 
-/// The events while they are put together.
+/// The builder of the table's events.
 struct Events<'d> {
     data: &'d ReportData,
     messages: Vec<MessageRow<'d>>,
@@ -143,7 +144,8 @@ impl<'d> Events<'d> {
         Self { data, messages, list, by_cause }
     }
 
-    /// Returns the last step until a time that a node has made for a message, or for none.
+    /// Returns the latest step, no later than `until`, that a node made for a cause. The cause is the node's name with the number
+    /// of a message, or with `NO_MESSAGE`.
     ///
     /// A node may make several at one time: for a message and its copy when it resumes, or in a jump of time. The first that has
     /// run a handler, and has the fewest replies, is then meant.
@@ -260,7 +262,7 @@ impl NodeEvent {
     }
 }
 
-/// Returns the number that [`States::steps`](super::States::steps) has for a cause.
+/// Returns the number by which [`States::steps`](super::States::steps) represents a cause.
 pub(super) fn number_of(cause: Cause) -> i64 {
     match cause {
         Cause::Message(id) => i64::try_from(id).unwrap_or(i64::MAX),

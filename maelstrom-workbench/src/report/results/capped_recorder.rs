@@ -25,7 +25,7 @@ pub struct CappedRecorder {
 }
 
 impl CappedRecorder {
-    /// `max_bytes` is the size of the messages in the journal.
+    /// Wraps a recorder. `max_bytes` limits the total size of the messages in the journal.
     pub fn new(recorder: Recorder, max_bytes: usize) -> Self {
         Self { recorder, max_bytes, bytes: AtomicUsize::new(0), cut_at: OnceLock::new() }
     }

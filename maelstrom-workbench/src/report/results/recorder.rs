@@ -17,7 +17,7 @@ use crate::{
     harness::observer::RunObserver,
 };
 
-/// The size of the buffer, in bytes. As much again is being written.
+/// The capacity of the buffer, in bytes. A second buffer of this size may be being written at the same time.
 const MAX_BUFFERED: usize = 16 << 20;
 /// The time for which a line may wait in the buffer.
 const MAX_DELAY: Duration = Duration::from_millis(10);
@@ -90,7 +90,7 @@ impl Buffer {
 }
 
 impl Recorder {
-    /// Fails if the thread can't be started.
+    /// Creates a recorder with a thread that writes to these files. Fails if the thread can't be started.
     pub(super) fn new(files: Files) -> io::Result<Self> {
         Self::with_limit(files, MAX_BUFFERED)
     }

@@ -38,7 +38,7 @@ use crate::{
     report::html::{LogFiles, ReportData, ReportPage, RunInfo, history_figure, with_link_to_shrunk},
 };
 
-/// The folder of the first run, in that of a rerun which is shown instead.
+/// The name of the subfolder that keeps the first run when a rerun is shown in its place.
 pub(crate) const FIRST_RUN: &str = "first-run";
 const HEADER: &str = "run.json";
 const HISTORY: &str = "history.jsonl";
@@ -166,7 +166,7 @@ impl Store {
         Ok((store, WHOLE_REPORT.to_owned()))
     }
 
-    /// Creates the folder for a first run, which has no journal, in that of a rerun.
+    /// Creates the subfolder for the first run, which has no journal, in this folder of a rerun.
     pub(crate) fn first_run(&self) -> io::Result<Self> {
         let store = Self { folder: self.folder.join(FIRST_RUN), _lock: None, ..*self };
         fs::create_dir_all(store.node_logs())?;
@@ -174,7 +174,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Leaves an empty journal, for a run without one. The folder may have that of another run.
+    /// Replaces the journal with an empty one, for a run that has none. The folder may still hold the journal of another run.
     pub(crate) fn clear_journal(&self) -> io::Result<()> {
         self.replace(JOURNAL, |_| Ok(()))
     }
@@ -413,7 +413,7 @@ impl Store {
     }
 }
 
-/// Replaces what file names should not have.
+/// Makes a name safe as a file name: cuts it to 100 characters, and replaces special characters with `-`.
 fn file_name(name: &str) -> String {
     let name = name.chars().take(100);
     name.map(|c| if c.is_alphanumeric() || "-_".contains(c) { c } else { '-' }).collect()

@@ -21,7 +21,8 @@ impl ProcessBackend<'_, '_> {
         }
     }
 
-    /// Delivers its `init`, and the answers of services, which it has asked for. Any other message waits.
+    /// Handles a message for a node that is still starting. Its `init` and the replies of services, which it has asked for, are
+    /// delivered. Any other message is held back.
     fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
         let [kind, src, _] = summary(&line);
         let network = self.cluster.network();

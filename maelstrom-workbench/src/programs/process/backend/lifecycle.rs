@@ -12,8 +12,8 @@ use crate::{
     timed::cluster::Disk,
 };
 
-/// How long after a kill the children of a node count as ending, if they don't have its pipes. Where nothing reaps
-/// orphans, as in many containers, they never leave its group.
+/// How long after a kill to wait for those child processes of a node that don't hold its pipes. Where nothing reaps orphans, as
+/// in many containers, they never leave the process group.
 const CHILDREN_TIMEOUT: Duration = Duration::from_millis(100);
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 

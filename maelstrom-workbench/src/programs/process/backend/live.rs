@@ -47,7 +47,7 @@ impl Live {
 }
 
 impl ProcessBackend<'_, '_> {
-    /// Stores what services have written, and answers calls. It comes before any write to a node.
+    /// Stores what services have written, and answers calls. Must be called before any write to a node.
     pub(super) fn advance_live(&mut self) -> io::Result<()> {
         let Some(live) = self.live.as_mut().filter(|_| !self.cluster.is_done()) else { return Ok(()) };
 
@@ -77,7 +77,8 @@ impl ProcessBackend<'_, '_> {
         }
     }
 
-    /// Tells of new problems and warnings. Those of a start that fails are left for the record.
+    /// Reports new problems and warnings of a live cluster. If the cluster fails to start, they appear only in the record of the
+    /// run.
     pub(super) fn tell_news(&mut self) {
         let Some(live) = self.live.as_mut().filter(|_| self.cluster.has_begun()) else { return };
 
@@ -131,7 +132,8 @@ impl ProcessBackend<'_, '_> {
         self.act_live(actions);
     }
 
-    /// Tells why a node could not restart. The others go on, since their state may be nowhere else.
+    /// Leaves a node down that could not restart, and reports the reason. The other nodes keep running, since their state may
+    /// exist nowhere else.
     pub(super) fn stay_down(&mut self, node: usize, reason: &str) {
         // There is no process to kill.
         self.cluster.intervene(&Intervention::Kill(vec![node]), &mut Vec::new());

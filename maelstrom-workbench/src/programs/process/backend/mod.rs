@@ -39,7 +39,8 @@ use crate::{
 
 /// Interval between checks whether a node is still running.
 const MAX_EXIT_CHECK_INTERVAL: Duration = MAX_PAUSE.checked_div(2).unwrap();
-/// The first interval after a node has closed a pipe, since it will probably exit. Each further one is twice as long.
+/// The interval between checks for a node's exit right after it has closed a pipe, since it will probably exit. It doubles with
+/// each check.
 const MIN_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(1);
 /// The time between two looks at what the nodes do while one of them starts. Most starts end before the first.
 const START_CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -58,7 +59,7 @@ pub(super) struct ProcessBackend<'w, 'h> {
     start_node: Starter<'h>,
     interrupt: &'h Interrupt,
     start: AwakeInstant,
-    /// The time that the clock had left out by then.
+    /// The time that the workbench had spent suspended before this run began.
     suspended_before: Duration,
     /// The time of the next check whether nodes are still running, and the interval to the one after.
     next_exit_check: Duration,
@@ -91,7 +92,7 @@ struct NodeSlot {
     state: State,
     /// Number of messages dropped since its queue was full.
     dropped: u64,
-    /// The messages that wait for it, until it is ready.
+    /// The messages that are held back until the node is ready.
     waiting: Option<Waiting>,
     /// Whether its last line ended within an object, so that the next lines are the rest of it.
     is_within_object: bool,
@@ -262,7 +263,8 @@ impl<'w, 'h> ProcessBackend<'w, 'h> {
         }
     }
 
-    /// Keeps a busy machine from ending a handshake. Maelstrom counts real time.
+    /// Extends the timeouts of starting nodes by the time lost to a busy machine. Does nothing in compatibility mode, since
+    /// Maelstrom counts real time.
     fn extend_start_timeouts(&mut self, now: Duration) {
         let time = now.saturating_sub(self.start_timeouts_extended_at);
         if time < START_CHECK_INTERVAL || self.cluster.config.compat {

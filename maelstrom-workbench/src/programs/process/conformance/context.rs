@@ -101,7 +101,8 @@ impl<'c> CheckContext<'c> {
         Ok(findings)
     }
 
-    /// Fails with the outcome of a check whose precondition does not hold.
+    /// Checks the precondition of a behaviour. If it does not hold, the error is the outcome to report: not applicable, or
+    /// untried.
     pub(super) fn obstacle(&self, needs: Needs) -> Checked {
         let is_not_applicable = match needs {
             Needs::Nothing | Needs::Handshake | Needs::Answers | Needs::SurvivesUnknown => false,

@@ -155,7 +155,7 @@ impl Report {
     }
 }
 
-/// A line, and below it what the node did, and the consequence.
+/// Formats the grade and the behaviour on one line. Further lines say what the node did, and the consequence in Maelstrom.
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let grade = match self.grade {

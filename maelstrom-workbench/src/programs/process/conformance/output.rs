@@ -11,7 +11,7 @@ use crate::Value;
 /// Maximum length of a line in findings.
 const MAX_SHOWN: usize = 300;
 
-/// Checked last, with the output of all processes.
+/// The behaviours that concern a node's output. They are checked last, on the output of all processes.
 pub(super) const BEHAVIOURS: &[Behaviour] = &[
     Behaviour {
         name: "stdout",

@@ -19,7 +19,8 @@ use crate::{
 const NODES: &str = "nodes.txt";
 /// The directory with the entries of services, whose keys are like `lin-kv "x"`, and with [`MSG_ID`].
 const SERVICES: &str = "services";
-/// The key of an id beyond those of all requests. A node that remembers requests would take a reused one for a repetition.
+/// The key under which a `msg_id` above those of all earlier requests is stored. A node that remembers requests would treat a
+/// reused id as a duplicate.
 const MSG_ID: &str = "msg_id";
 /// The number of ids that one write reserves.
 const RESERVED_IDS: u64 = 100_000;
@@ -58,7 +59,7 @@ impl DataFolder {
         Ok(Self { root: path::absolute(root)?, nodes: names, texts, unused_msg_id: stored_id.unwrap_or(1) })
     }
 
-    /// Marks it as the folder of its nodes, once they have started.
+    /// Marks the folder as belonging to its nodes, once they have started.
     pub(in crate::programs::process) fn claim(&self) -> io::Result<()> {
         let file = self.root.join(NODES);
         fs::write(&file, format!("{}\n", self.nodes))
@@ -80,7 +81,7 @@ impl DataFolder {
         Ok(entries)
     }
 
-    /// Makes entries durable, and that the ids before `next_msg_id` are used.
+    /// Durably stores the entries of services, and the fact that the ids before `next_msg_id` are used.
     pub(in crate::programs::process) fn store(
         &mut self,
         entries: &[Entry],

@@ -39,9 +39,9 @@ use crate::{
     },
 };
 
-/// The size of a node's log, in bytes.
+/// The maximum size of a node's log, in bytes.
 const MAX_LOG: u64 = 16 << 20;
-/// The size of the messages in the journal, in bytes.
+/// The maximum total size of the messages in the journal, in bytes.
 const MAX_JOURNAL: usize = 8 << 20;
 
 /// A live cluster before its start.
@@ -53,13 +53,14 @@ pub struct LiveRun {
     pub nodes: Vec<String>,
     /// How long a request waits for its reply.
     pub client_timeout: Duration,
-    /// Without it, nodes keep their data in the folder of the run, and services in memory.
+    /// The folder for persistent data. Without it, nodes keep their data in the folder of the run, and services keep theirs in
+    /// memory.
     pub data: Option<DataFolder>,
     /// Whether the nodes' stderr is copied to this program's.
     pub echo_stderr: bool,
 }
 
-/// What a live cluster tells while it runs.
+/// An event that a live cluster reports while it runs.
 #[derive(Debug)]
 pub enum News {
     /// All nodes have answered their `init`.
@@ -84,7 +85,7 @@ pub struct LiveRecord {
 }
 
 impl LiveRun {
-    /// What such a run has for the name of a workload.
+    /// The workload name under which a live run is stored.
     pub const WORKLOAD: &str = "run";
 
     /// Returns the folder in which each node on our runtime lists what clients can send it, in a file of its name.

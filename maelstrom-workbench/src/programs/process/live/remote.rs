@@ -97,7 +97,7 @@ impl Drop for Remote {
 }
 
 impl Inbox {
-    /// Returns what becomes ready with a command.
+    /// Returns the file descriptor to poll, which becomes readable when a command arrives.
     pub(in crate::programs::process) fn bell(&self) -> PollFd<'_> {
         PollFd::new(&self.bell, PollFlags::IN)
     }

@@ -28,19 +28,19 @@ use crate::{
     },
 };
 
-/// The number of tracked values times participants.
+/// The limit on the number of tracked values multiplied by the number of participants.
 const MAX_TRACKED: usize = 400_000;
 const MAX_VALUES: usize = 20_000;
-/// The number of stopped messages with the lost value that are kept.
+/// The maximum number of stopped messages with the lost value that are kept.
 const MAX_STOPPED: usize = 5_000;
-/// The number of repeated messages that are kept for each value.
+/// The maximum number of repeated messages that are kept for each value.
 const MAX_CARRIED: usize = 60;
-/// The number of repeated messages that are kept for all values.
+/// The maximum number of repeated messages that are kept for all values.
 const MAX_CARRIED_IN_ALL: usize = 100_000;
 /// Maelstrom's services, which nodes may use to share values.
 const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 const PERCENTS: [usize; 5] = [0, 50, 95, 99, 100];
-/// Stands for the number of a message where only a read shows a value.
+/// The placeholder for a message number when only a read shows that a node has a value.
 const BY_READ: i64 = -1;
 
 /// How values reached nodes.
@@ -115,18 +115,18 @@ pub(super) struct Tracker {
     by_name: HashMap<String, usize>,
     /// When each value was added first, and its position if it is tracked.
     added: HashMap<i64, (i64, Option<usize>), FixedState>,
-    /// The tracked values. How they reached nodes is known in the end.
+    /// The tracked values. How they reached the nodes is filled in only at the end.
     values: Vec<PropagatedValue>,
     tracked: usize,
     total: usize,
     paths: Paths,
-    /// Whether a path carries something else than values.
+    /// For each path in message bodies, whether it has been seen to carry something other than added values.
     refuted: Vec<bool>,
     /// How each participant got each value: the first message at each path, in order. Usually there is one, and a read.
     arrivals: Vec<SmallVec<Arrival, 2>>,
     /// The position of the lost value.
     lost: Option<usize>,
-    /// The messages that seem to have it.
+    /// The ids of the messages that seem to carry the lost value.
     had_lost: HashSet<u64>,
     /// The messages in `had_lost` that did not arrive, with their receivers.
     stopped: Vec<(Arrival, usize)>,
@@ -135,7 +135,7 @@ pub(super) struct Tracker {
     carried_in_all: usize,
 }
 
-/// The end of a message that has a value at a path.
+/// The outcome of a message that carries a value: the value's path in the body, the time, and the message's id.
 #[derive(Clone, Copy, Debug)]
 struct Arrival {
     path: u32,
@@ -232,7 +232,8 @@ impl Tracker {
         }
     }
 
-    /// The entries of a participant are adjacent, since a message or a read has many values for one.
+    /// Returns the index in `arrivals` for a value and a participant. The entries of a participant are adjacent, since a message
+    /// or a read brings many values to one participant.
     fn entry(&self, value: usize, participant: usize) -> usize {
         participant * self.tracked + value
     }

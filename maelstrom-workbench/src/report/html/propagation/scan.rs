@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-/// The number of paths. A node that makes up names has more, which are ignored.
+/// The maximum number of paths. A node that makes up names has more, which are ignored.
 pub(super) const MAX_PATHS: usize = 4_096;
 
 /// The paths in message bodies, by number: a type, and the names below it. The elements of a list share one

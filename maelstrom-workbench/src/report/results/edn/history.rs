@@ -49,7 +49,7 @@ pub(in super::super) fn write_history(
     Ok(())
 }
 
-/// Where the values of a workload's operations have keywords.
+/// The way in which the values of a workload's operations are written in EDN, which decides where they have keywords.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Notation {
     Plain,
@@ -129,7 +129,8 @@ fn append_columns(line: &mut String, operation: &Operation, value: &str) {
     line.push('\n');
 }
 
-/// Jepsen prints the text of an error without quotes. One that would add a line or a column keeps them here.
+/// Removes the quotes from the strings in a form, as Jepsen prints the text of an error. A string that would add a line or a
+/// column keeps its quotes.
 fn without_quotes(form: Form<'_>) -> Form<'_> {
     match form {
         Form::Collection(kind, forms) => {

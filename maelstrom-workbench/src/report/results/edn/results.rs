@@ -97,7 +97,8 @@ const UNIQUE_IDS: Shape = fields(&[
     ("range", Data),
 ]);
 
-/// Clojure orders a map of more than eight keys by their hashes.
+/// The shape of the result of the `set-full` checker. The order of the fields is Clojure's, which sorts a map of more than eight
+/// keys by their hashes.
 const SET_FULL: Shape = fields(&[
     ("worst-stale", List(&STALE_ELEMENT)),
     ("duplicated-count", Data),
@@ -247,7 +248,7 @@ fn of_workload(workload: &str, members: Members) -> (&'static Shape, Members) {
     }
 }
 
-/// Removes a field if it has the value that says nothing, where Maelstrom lacks it.
+/// Removes the field `name` if it equals `nothing`, an empty value for which Maelstrom has no field.
 fn without(mut members: Members, name: &str, nothing: &Value) -> Members {
     members.retain(|other, value| other != name || value != nothing);
     members

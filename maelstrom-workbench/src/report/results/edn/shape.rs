@@ -60,7 +60,7 @@ pub(super) const fn by_keyword(others: &'static Shape) -> Shape {
 pub(super) struct Operations<'v> {
     pub(super) history: &'v History,
     pub(super) notation: Notation,
-    /// A place for each entry, where forms can borrow one that the history has packed.
+    /// A cache with a slot for each history entry, so that forms can borrow an operation that the history stores in packed form.
     pub(super) unpacked: &'v [OnceCell<Box<Operation>>],
 }
 

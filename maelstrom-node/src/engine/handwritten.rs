@@ -10,7 +10,8 @@ use crate::{
 };
 
 impl AnyEngine {
-    /// Examines a message that is not a reply, before it is handled.
+    /// Gives hints about mistakes in a client's message that may have been typed by hand. It is called before a message is
+    /// handled, and not for replies.
     #[inline]
     pub(super) fn examine_handwritten(&self, message: &RawMessage<'_>, line: &str) {
         let is_usual =

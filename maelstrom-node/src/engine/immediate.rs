@@ -53,7 +53,7 @@ impl AnyEngine {
         self.timers().has_immediate() && matches!(self.phase, Phase::Running | Phase::ShuttingDown { .. })
     }
 
-    /// Returns whether an event still belongs to this step.
+    /// Returns whether a zero-delay event may run in this round of the current step. Otherwise it waits for a later step.
     fn admit_to_round(&mut self, immediate: &Immediate, round: usize) -> bool {
         if round == MAX_ROUNDS_OF_CALLBACKS && !self.has_endless_callbacks {
             self.has_endless_callbacks = true;

@@ -171,12 +171,12 @@ pub trait TestOptions {
     #[must_use]
     fn has_time_jumped(self, has_jumped: bool) -> Self;
 
-    /// Sets a list from which each handler is crossed off when it runs.
+    /// Sets the list of handlers that have not run yet. The engine removes each handler from it when that handler runs.
     #[must_use]
     fn unrun_handlers(self, handlers: Option<UnrunHandlers>) -> Self;
 
-    /// Sets the interception, if there is one, of a node that starts at this time of the run. It takes effect in
-    /// [`AnyEngine::configured_by`](super::AnyEngine::configured_by).
+    /// Sets the interception of clocks and entropy, if any. `started_at` is the time within the run at which the node starts. The
+    /// option takes effect in [`AnyEngine::configured_by`](super::AnyEngine::configured_by).
     #[must_use]
     fn interception(self, interception: Option<&Interception>, started_at: Duration) -> Self;
 

@@ -20,7 +20,7 @@ impl Waiter {
         Self { number, kind, is_cancelled: Rc::default(), looks: Rc::clone(looks) }
     }
 
-    /// `reached` has the first number of each kind that has to wait.
+    /// Returns `Some` if the waiter is ready. For each kind, `reached` has the number of the first waiter that is not ready.
     fn outcome(&self, reached: &[usize]) -> Option<()> {
         self.looks.update(|looks| looks + 1);
         (self.number < reached[self.kind]).then_some(())

@@ -28,7 +28,8 @@ impl Busy {
             TURN_TIME + TASK_POLL_TIME * times(task_polls) + HANDLER_POLL_TIME * times(handler_polls);
     }
 
-    /// Ends a step that has left work to do.
+    /// Accounts for a step that has ended with work left to do. Returns a limitation to report if the continuous work has become
+    /// long enough to take virtual time.
     pub(super) fn end_step(&mut self, now: Duration) -> Option<TokioLimitation> {
         let time = std::mem::take(&mut self.of_step);
         self.total += time;

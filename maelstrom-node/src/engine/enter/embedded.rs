@@ -32,17 +32,17 @@ use crate::{
     },
 };
 
-/// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now, or soon if the
-/// node is [`Busy`]. So tasks that never wait do not block input.
+/// The maximum number of turns of the embedded runtime in one step, so that tasks that never wait do not block input. If work
+/// remains after that, the next [`deadline`](AnyEngine::deadline) is now, or soon if the node is [`Busy`].
 const MAX_TURNS_PER_STEP: usize = 16;
 
 /// The embedded runtime of an engine.
 pub(super) struct Embedding {
     pub(super) kind: &'static Embedded,
     seed: u64,
-    /// `None` before the first step, since its clock has to start on the node's.
+    /// The runtime. It is `None` before the first step, since its clock has to start from the node's clock.
     runtime: Option<Box<dyn EmbeddedRuntime>>,
-    /// The engine's time at which a task has work.
+    /// The engine's time at which a task of the runtime next has work to do.
     due: Option<Duration>,
     busy: Busy,
     reported: BTreeSet<TokioLimitation>,
@@ -131,8 +131,8 @@ impl AnyEngine {
         self.environment.embedding.is_some() && !self.is_stopped()
     }
 
-    /// Performs a step in the embedded runtime. Meanwhile the engine has none.
-    /// What tasks send belongs to the input line with the number `line`.
+    /// Performs a step within the embedded runtime, which is taken out of the engine for the duration. Messages that tasks send
+    /// are attributed to the input line with the number `line`.
     pub(super) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
         let Some(mut embedding) = self.environment.embedding.take() else { return step(self) };
         let _logging = Scope::enter(&self.shared.runtime);

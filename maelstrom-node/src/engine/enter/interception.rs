@@ -31,7 +31,7 @@ pub trait Interceptor: Send + Sync + 'static {
     #[doc(hidden)]
     fn check(&self) -> Result<(), String>;
 
-    /// Starts the first thread of a node, whose thread-local generators are all new.
+    /// Starts the first thread of a node. The thread's thread-local random generators are all fresh.
     #[doc(hidden)]
     fn spawn(&self, seed: u64) -> Box<dyn NodeThreads>;
 
@@ -40,12 +40,14 @@ pub trait Interceptor: Send + Sync + 'static {
     fn suspend(&self, work: &mut dyn FnMut());
 }
 
-/// All threads that a node has run on. It can get new thread-local generators, while the old ones stay where they are.
+/// All threads that a node has run on. The node can be given new thread-local random generators, while the old ones stay in
+/// place.
 pub trait NodeThreads {
     /// Calls `work` on the current thread of the node, in these surroundings, and waits for it.
     fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut());
 
-    /// Makes the generators of further steps those of a thread that the interceptor has started with this seed.
+    /// Replaces the thread-local random generators for later steps with those of a thread that the interceptor has started with
+    /// `seed`.
     fn renew(&mut self, seed: u64);
 
     /// Whether the process has so many threads that a driver should drop the nodes that it can do without.
@@ -168,7 +170,8 @@ pub fn configured_by<N: Node>(config: impl FnOnce() -> N::Config, options: Engin
 }
 
 impl AnyEngine {
-    /// Like [`new`](Self::new). It calls `make` once: as the node's first step, if the node is intercepted.
+    /// Like [`new`](Self::new), but gets the node by calling `make` once. If the node is intercepted, that call is its first
+    /// step.
     pub fn configured_by(make: &mut dyn FnMut() -> UnstartedNode, mut options: EngineOptions) -> Self {
         let Some((interception, started_at)) = options.interception.take() else {
             return Self::new(make(), options);
@@ -201,7 +204,7 @@ impl AnyEngine {
         threads.is_some_and(|threads| threads.is_short_of_threads())
     }
 
-    /// Performs a step in the sandbox. Meanwhile the engine has none.
+    /// Performs a step within the sandbox, which is taken out of the engine for the duration.
     #[cold]
     pub(super) fn in_sandbox(&mut self, now: Duration, step: impl FnOnce(&mut Self)) {
         let Some(mut sandbox) = self.environment.sandbox.take() else { return step(self) };
@@ -230,7 +233,8 @@ impl AnyEngine {
         }
     }
 
-    /// Makes the model checker treat what the last step got from the system like the context's time and draws.
+    /// Reports the last step's use of the system's clocks and entropy to the model checker, which treats it like a use of the
+    /// context's clock and random generator.
     fn report_uses(&self, sandbox: &mut Sandbox) {
         let Some(fingerprints) = self.runtime().fingerprints() else { return };
         let Surroundings { now, seed, uses, .. } = sandbox.surroundings;

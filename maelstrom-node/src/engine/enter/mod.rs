@@ -84,7 +84,7 @@ pub(super) fn run_last(engine: &mut AnyEngine, release: fn(&mut AnyEngine)) {
     engine.in_sandbox(engine.runtime().now(), |engine| engine.end_embedded(release));
 }
 
-/// Returns the time before which no timer fires, since tokio's last step takes that long.
+/// Returns the virtual time until which the embedded tokio runtime is busy with its last step. No timer fires before then.
 #[inline]
 pub(super) fn busy_until(engine: &AnyEngine) -> Option<Duration> {
     engine.environment.embedding.as_ref()?.busy_until()

@@ -10,9 +10,11 @@ use crate::{
     },
 };
 
-/// Asks the driver for a copy, which it makes while the node goes on. A driver without a real disk reports success, and keeps nothing.
+/// Asks the driver for a backup copy of `data`, which the driver writes while the node keeps running. A driver without a real
+/// disk reports success, and keeps nothing.
 ///
-/// `cluster` is the content of [`COPIED_CLUSTER`](crate::storage::kept_copies::COPIED_CLUSTER). If an earlier request has not begun yet, that never ends.
+/// `cluster` is the content of [`COPIED_CLUSTER`](crate::storage::kept_copies::COPIED_CLUSTER). This request replaces an earlier
+/// one that the driver has not begun yet, whose outcome is then never set.
 pub fn keep_copy(ctx: &Outer, data: Snapshot, cluster: String) -> CopyOutcome {
     let store = &ctx.runtime().store;
     if !store.keeps_copies.get() {

@@ -2,7 +2,8 @@
 
 use crate::{base::wire::RawMessage, delivery::http::HTTP_MARK, engine::any_engine::AnyEngine};
 
-/// Removes the mark of a request over HTTP, and returns whether that request is refused. A wrapper leaves the mark for its inner node.
+/// Removes the field that marks a request as received over HTTP, and refuses such a request if it has an unknown field. Returns
+/// whether it was refused. A wrapper leaves the mark in place for its inner node.
 #[inline]
 pub(in crate::engine) fn refuse_over_http(engine: &AnyEngine, request: &mut RawMessage<'_>) -> bool {
     !engine.hosting.is_wrapper

@@ -51,7 +51,8 @@ impl Hosting {
     }
 }
 
-/// Called after a successful start, including a member's trial start of its service.
+/// Reports the durable fields with records that this program can't change. Called after a successful start, including a member's
+/// trial start of its service.
 pub(super) fn end_start(engine: &AnyEngine) {
     let runtime = engine.runtime();
 
@@ -64,8 +65,8 @@ pub(super) fn end_start(engine: &AnyEngine) {
     }
 }
 
-/// Returns `init_ok`, with all that the host has asked for. A host can't ask later, since a node that is not
-/// built with this crate may crash on such a request.
+/// Returns the body of `init_ok`, with all information that the host has asked for. A host can't ask for it in a later request,
+/// since a node that is not built with this crate may crash on such a request.
 pub(super) fn init_reply(engine: &AnyEngine) -> Value {
     let mut reply = json!({"type": "init_ok"});
     let Some(deployment) = engine.runtime().identity().deployment else { return reply };

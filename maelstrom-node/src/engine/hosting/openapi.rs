@@ -55,7 +55,7 @@ impl AnyEngine {
     }
 }
 
-/// Logs the problem, and returns the error for whoever has asked.
+/// Logs why the OpenAPI document can't be built, and returns the error to send to the requester.
 fn explain(runtime: &Runtime, problem: &Error) -> Error {
     let error = problem.clone().context("the OpenAPI document can't be built");
 

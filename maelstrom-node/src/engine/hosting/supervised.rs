@@ -73,7 +73,8 @@ impl FailingTimers {
     }
 }
 
-/// Begins the activity of a request, unless that is in quarantine.
+/// Records a request with an idempotency key as the supervised activity. Fails if the request is quarantined, because an earlier
+/// attempt has ended the node's process.
 pub(in crate::engine) fn begin_keyed_request(
     engine: &AnyEngine,
     kind: &str,
@@ -97,7 +98,8 @@ pub(in crate::engine) fn begin_keyed_request(
     Ok(())
 }
 
-/// Begins the activity of a timer, and returns true. A timer in quarantine is postponed instead, as if it had failed.
+/// Records a durable timer as the supervised activity, and returns whether it may fire. A quarantined timer is postponed instead,
+/// as if it had failed.
 pub(in crate::engine) fn begin_timer(engine: &mut AnyEngine, timer: &DueTimer, event: &AnyEvent) -> bool {
     let runtime = &engine.shared.runtime;
     let Some(node) = engine.state.as_mut().filter(|_| runtime.supervision.is_on()) else { return true };

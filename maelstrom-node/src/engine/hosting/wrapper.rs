@@ -59,7 +59,8 @@ pub const ATOMIC: &str = "$atomic";
 /// The field that marks an error 0 or 11 as coming from a handler, rather than from the service around it.
 pub const FROM_HANDLER: &str = "$from_handler";
 
-/// The receiver of the times of a program's syncs. The name has a blank, so no node or client on a machine can have it.
+/// The destination of the messages in which a program reports how long its syncs take. The name contains a space, so no node or
+/// client on a machine can have it.
 pub const METRICS: &str = "the metrics";
 
 /// A wrapper's context without its type, so that the wrapper's code is compiled once.
@@ -82,12 +83,12 @@ pub fn mark_handler_error(body: &str) -> Option<String> {
         .then(|| format!(r#"{fields},"{FROM_HANDLER}":true}}"#))
 }
 
-/// Returns `None` unless the node runs on a real machine.
+/// Returns what the host has said about the deployment in `init`, or `None` unless the node runs on a real machine.
 pub fn deployment(ctx: &Outer) -> Option<Deployment> {
     ctx.runtime().identity().deployment
 }
 
-/// Returns the own context of a node, unless that is a part.
+/// Returns a node's own context with the node's type erased, or `None` if `ctx` belongs to a part.
 pub fn outer<N: Node>(ctx: &Context<N>) -> Option<Outer> {
     (!ctx.any.is_of_part()).then(|| Context::typed(ctx.any.own()))
 }
@@ -155,7 +156,8 @@ pub fn refuse_client(ctx: &Outer, message: &RawMessage<'_>) -> bool {
     is_client
 }
 
-/// Like [`refuse_client`], if the inner node has marked the message. Only the receiver knows all of its own clients.
+/// Like [`refuse_client`], but only for a message type that the inner node has marked as only for peers. The check is made here
+/// because only the receiving node knows all of its own clients.
 pub fn refuse_marked(ctx: &Outer, inner: &Messages, message: &RawMessage<'_>) -> bool {
     if !inner.has_peers_only() {
         return false;
@@ -179,7 +181,8 @@ pub fn is_reliable(kind: &str) -> bool {
     [reliable::BATCH, reliable::ACKNOWLEDGEMENT].contains(&kind)
 }
 
-/// Leaves a packet of reliable messages unanswered, so that its sender keeps them. A peer repeats it, and is named only once.
+/// Refuses a packet of reliable messages by leaving it unanswered, so that its sender keeps the messages. A peer resends the
+/// packet, so the refusal is logged only once.
 pub fn refuse_reliable(ctx: &Outer, message: &RawMessage<'_>) -> Result<()> {
     const CAUSE: &str = "a replicated node takes no reliable messages";
 
@@ -198,12 +201,12 @@ pub fn awaited_receivers(data: &Snapshot) -> Vec<&str> {
     queues.map(|(name, _)| &name[reliable::STREAMS.len() + 1..]).collect()
 }
 
-/// Logs a line about input, unless there were too many.
+/// Logs a warning about input, subject to the rate limit on such warnings.
 pub fn warn(ctx: &Outer, text: std::fmt::Arguments<'_>) {
     ctx.runtime().warn(text);
 }
 
-/// Passes on a failure, which fails a test, without logging it.
+/// Adds a failure to the wrapper's output without logging it. The failure fails a test.
 pub fn pass_on(ctx: &Outer, failure: Failure) {
     ctx.runtime().add_failure(failure);
 }
@@ -266,7 +269,7 @@ pub(crate) fn refuse_replicated_data(engine: &AnyEngine, node: &Messages) -> Res
 mod tests {
     use super::*;
 
-    /// Returns the first numbers of a wrapper and of its inner node, which both have the seed 7.
+    /// Returns the first random number that a wrapper draws, and the first that its inner node draws. Both have the seed 7.
     fn first_numbers(options: EngineOptions) -> [u64; 2] {
         let (_outer, outer) = Participant::start(&"n0".into(), &[], options);
         let (_inner, inner) = Participant::start(&"n0".into(), &[], inner_options(&outer, 7));

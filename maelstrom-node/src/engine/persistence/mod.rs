@@ -57,9 +57,10 @@ pub(super) struct Persistence {
     /// Whether the node or one of its parts lists a durable field, or is atomic.
     has_fields: bool,
     checkpoint: Checkpoint,
-    /// Whether the last durable timer has filled its step, so that no tasks could run in it.
+    /// Whether the last durable timer has used up the capacity of its step, so that no tasks could run in that step.
     have_timers_filled_step: bool,
-    /// The sender and the place of the reliable message that is held if a refused write stops the node in this step.
+    /// The sender and the cursor of the reliable message to mark as held (left unacknowledged for another program to handle), in
+    /// case a refused write stops the node in this step.
     message_to_hold: Option<(NodeId, Cursor)>,
 }
 
@@ -274,14 +275,14 @@ pub(super) fn end_start(engine: &mut AnyEngine) {
     }
 }
 
-/// Called after a failed start. The node's fields are gone, and may have had changes that go with its
-/// messages.
+/// Discards the records and messages of a failed start. The node's fields have been dropped, and its messages may depend on
+/// changes to those fields.
 pub(super) fn abandon_start(engine: &mut AnyEngine, error: &Error) {
     engine.discard_step(error);
 }
 
-/// Called after the node's tasks have ended. The parts of a node that was still starting have ended with
-/// them.
+/// Unregisters the durable fields if the node was still starting, since its parts were then dropped together with its tasks.
+/// Called after the node's tasks have ended.
 pub(super) fn stop(engine: &AnyEngine) {
     if engine.state.is_none() {
         engine.shared.whole.durable.clear();

@@ -23,7 +23,8 @@ use crate::{
 const OPTIONAL: &str = "$optional";
 
 impl AnyEngine {
-    /// Runs the handler of a reliable message, whose text has this length, and which comes after this cursor.
+    /// Runs the handler of a reliable message, and returns whether to acknowledge, retry or hold the message. `bytes` is the
+    /// length of its text, and `cursor` is the link's position just before it.
     pub(super) fn offer_reliable(
         &mut self,
         message: &mut RawMessage<'_>,
@@ -61,7 +62,8 @@ impl AnyEngine {
         if is_taken { Delivery::Taken } else { Delivery::Held }
     }
 
-    /// Stores a hold if the refused write of a reliable message has stopped the node. The step's other records are discarded already.
+    /// If the node has stopped because a write of a reliable message's handler was refused, stores that this message is held for
+    /// another program. The step's other records have already been discarded.
     pub(super) fn hold_stopping_message(&mut self) {
         if let Some((sender, cursor)) = self.persistence.message_to_hold.take()
             && let Some(value) = self.runtime().store.refused_writes.last.get()
@@ -85,7 +87,8 @@ impl AnyEngine {
         }
     }
 
-    /// Saves the durable fields early if their change may be refused, to learn which message of the batch has made it.
+    /// Returns whether the last handler's change to the durable fields is refused. If a refusal is possible, it saves the fields
+    /// early, in order to learn which message of the batch has made the change.
     fn is_change_refused(&mut self) -> bool {
         let runtime = &self.shared.runtime;
         if self.messages.is_atomic || !runtime.store.refused_writes.has_foreign_records.get() {

@@ -23,7 +23,8 @@ pub(super) struct Checkpoint {
 }
 
 impl AnyEngine {
-    /// Undoes each handler of an atomic node with which the records of its step would have more than this many bytes, as text.
+    /// Limits the records of one step of an atomic node to `bytes`, measured as text. A handler that would exceed the limit is
+    /// undone.
     ///
     /// The node's start is not limited. The runtime's own records may come on top: above all one stored error, of up to 1 MiB.
     pub fn limit_step_bytes(&mut self, bytes: usize) {
@@ -31,7 +32,7 @@ impl AnyEngine {
         transactions.step_size.limit.set(transactions.are_enabled.get().then_some(bytes));
     }
 
-    /// Lets the start return to the driver each time that it has decoded this many entries of a durable map.
+    /// Makes the node's start return control to the driver each time that it has decoded this many entries of a durable map.
     pub fn load_in_slices(&mut self, entries: NonZeroUsize) {
         self.shared.whole.durable.entries_per_step.set(Some(entries));
     }
@@ -94,7 +95,7 @@ impl AnyEngine {
         Ok(())
     }
 
-    /// Fails if the node keeps one of these values outside of its listed fields.
+    /// Fails if the node keeps one of the `noted` durable values outside of the fields that it lists as durable.
     #[cold]
     fn check_unlisted(&self, noted: &[Noted]) -> Result<()> {
         let runtime = &self.shared.runtime;

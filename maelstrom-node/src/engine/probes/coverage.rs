@@ -33,7 +33,10 @@ impl UnrunHandlers {
     }
 }
 
-/// `overridden` are the types that an owner handles instead. Their methods run only as ordinary calls, which nobody sees.
+/// Adds the handlers of a node or part, and of the parts within it, to `handlers`.
+///
+/// `overridden` lists the message types that an owner handles instead. Their methods are left out, since they run only as
+/// ordinary calls, which coverage can't observe.
 fn add_declared(messages: &Messages, part: &str, overridden: &[&str], handlers: &mut Vec<DeclaredHandler>) {
     let handler = |method: Option<&'static str>| DeclaredHandler {
         part: part.to_owned(),

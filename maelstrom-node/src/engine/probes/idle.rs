@@ -13,7 +13,7 @@ impl AnyEngine {
     /// on which saved seeds rely, so shorter waits keep all their steps.
     pub const LONG_WAIT: Duration = Duration::from_secs(300);
 
-    /// Returns the first deadline that is not for upkeep.
+    /// Returns the earliest deadline, ignoring the periodic upkeep steps of the durable timers.
     pub fn work_deadline(&self) -> Option<Duration> {
         let schedule = &self.shared.whole.durable.schedule;
         self.deadline_with(
@@ -21,7 +21,8 @@ impl AnyEngine {
         )
     }
 
-    /// Returns the time that can replace a deadline, if there is neither work nor input before `idle_until`.
+    /// Postpones the deadline of an upkeep step by whole intervals, to shortly before `idle_until`, and returns the new deadline.
+    /// There must be neither work nor input before `idle_until`. A short wait keeps its deadline.
     pub fn skip_upkeep(deadline: Duration, idle_until: Duration) -> Duration {
         let wait = idle_until.saturating_sub(deadline);
         if wait < Self::LONG_WAIT {

@@ -57,8 +57,8 @@ impl AnyEngine {
         self.runtime().fingerprints().is_some()
     }
 
-    /// Begins a step. `name` is a hash of its input, and of the node's state and storage before it. Each
-    /// `outcome` has other random numbers.
+    /// Begins a step that the model checker observes. `name` is a hash of the step's input, and of the node's state and storage
+    /// before the step. Each value of `outcome` gives the node different random numbers.
     pub fn begin_observed_step(&mut self, name: u64, outcome: u16) {
         let Some(fingerprints) = self.runtime().fingerprints() else { return };
         fingerprints.begin_step(name);
@@ -96,7 +96,8 @@ impl AnyEngine {
         self.runtime().calls.ids()
     }
 
-    /// Returns the deadline of each timer and each sleep, with a number that none had before. Equal states list them in the same order.
+    /// Returns the deadline of each timer and each sleep, with an id that is never reused. Equal states list them in the same
+    /// order.
     pub fn pending_timers(&self) -> Vec<(Duration, u64)> {
         let timers = self.timers().keys().into_iter().map(|(due, id)| (due, 2 * id));
         let sleeps = self.runtime().sleepers.keys().into_iter().map(|(due, id)| (due, 2 * id + 1));
@@ -139,8 +140,8 @@ impl AnyEngine {
         }
     }
 
-    /// Whether the last [hash of the fields](Self::hash_state) has covered a `Debug` text without an omission. That of an
-    /// intercepted node has one: the order of its hash maps.
+    /// Whether the last [hash of the fields](Self::hash_state) was computed from a `Debug` text that omits nothing. The text of
+    /// an intercepted node always omits something: the order of its hash maps.
     pub fn is_state_shown(&self) -> bool {
         self.is_observable() && self.runtime().observed.is_state_shown.get()
     }
@@ -185,7 +186,8 @@ impl AnyEngine {
     }
 }
 
-/// The hashes of steps of version 1, in which a message decides what is drawn while it is handled.
+/// The hashing methods for version 1 of the model checker's steps, in which a message determines the random numbers that are
+/// drawn while it is handled.
 impl AnyEngine {
     /// See [`Engine::fingerprint`](crate::engine::Engine::fingerprint).
     pub fn fingerprint(&self, state: u64) -> Option<u64> {

@@ -20,7 +20,8 @@ pub struct RestartPoint {
 }
 
 impl AnyEngine {
-    /// Returns `None` unless the node runs, and awaits no reply.
+    /// Captures the node's stored data and random generator, from which a copy can be restarted. Returns `None` if the node is
+    /// not running, or awaits a reply.
     pub fn restart_point(&self) -> Option<RestartPoint> {
         let runtime = self.runtime();
         let is_idle = self.state.is_some() && !self.is_stopped() && self.awaited_replies().is_empty();

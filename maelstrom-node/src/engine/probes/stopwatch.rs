@@ -58,7 +58,7 @@ pub struct Stopwatch {
 struct Measurements {
     /// When the current handler started, or the last one returned.
     since: Instant,
-    /// The coarse clock when a handler last read the exact one.
+    /// The reading of the coarse clock at the time when a handler last read the exact clock.
     tick: Option<Tick>,
     /// The handlers that have exceeded [`MAX_HANDLER_TIME`], by name.
     slow: BTreeMap<String, SlowCalls>,

@@ -61,7 +61,7 @@ impl TimerNotices {
 }
 
 impl AnyEngine {
-    /// Reports how a step whose records begin with this number has changed the timers.
+    /// Reports to the driver how a step has changed the durable timers. `first_record` is the number of the step's first record.
     pub(super) fn notify_of_timers(&mut self, first_record: u64) {
         let (runtime, registry) = (&self.shared.runtime, &self.shared.whole.durable);
         let Some(node) = self.state.as_deref_mut() else { return };

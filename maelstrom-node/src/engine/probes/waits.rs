@@ -18,8 +18,8 @@ use crate::{
 const DISTANT: Duration = Duration::from_hours(24);
 
 impl AnyEngine {
-    /// Called after the handler of a new message. That handler has not waited yet, so it can't have released
-    /// a lock that others wait for.
+    /// Records the fact `Signalled` for each task that the handler of a new message has just woken. That handler has not waited
+    /// yet, so it can't have woken them by releasing a lock.
     #[cold]
     pub(super) fn note_signals(&self, collector: &Collector) {
         for task in self.executor.tasks.iter().filter(|task| task.is_woken()) {

@@ -74,7 +74,7 @@ impl<T: 'static> SharedField for RefCell<Gossip<T>> {
     }
 }
 
-/// Makes the part of a field. `on_change` makes the node's event from new deltas.
+/// Creates the gossiping part of a `Gossip` field. `on_change` builds the node's event from new deltas.
 pub fn prepare<N: Node, F: Field>(
     field: &mut F,
     ctx: &Context<N>,
@@ -87,8 +87,8 @@ pub fn prepare<N: Node, F: Field>(
     field.get_mut().prepare(options, on_change.map(callback));
 }
 
-/// A reference to what `gossip(…)` names. If that is no [`Field`], rustc takes the methods of [`NoField`], so that only
-/// [`prepare`] reports the mistake.
+/// A reference to the field that `gossip(…)` names. If its type does not implement [`Field`], rustc falls back to the methods of
+/// [`NoField`], so that only [`prepare`] reports the mistake.
 #[expect(missing_debug_implementations, reason = "it is never kept")]
 pub struct Named<R>(pub R);
 
@@ -99,7 +99,7 @@ impl<F: Field> Named<&F> {
 }
 
 impl<F: Field> Named<&mut F> {
-    /// Returns the part, ready for a step.
+    /// Returns the field's gossiping part, after releasing the field's reference to the state so that the part can change it.
     pub fn lend(self) -> Rc<Part<Gossiper>> {
         Rc::clone(self.0.get_mut().lend())
     }

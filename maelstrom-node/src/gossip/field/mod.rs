@@ -115,7 +115,7 @@ pub struct Gossip<T> {
     first_edit: Option<FirstEdit>,
 }
 
-/// The whole state, while the part has it.
+/// The target of an edit of a field's whole state, which the gossiping part holds during the edit.
 struct Whole<'c, T, G> {
     gossiper: G,
     ctx: &'c Context<Gossiper>,
@@ -258,7 +258,7 @@ impl<T: 'static> Gossip<T> {
         part.borrow_mut().forget(part.ctx(), node.into());
     }
 
-    /// Makes the part, which the node starts next.
+    /// Creates the gossiping part and moves the state into it. The node starts the part next.
     pub(crate) fn prepare(&mut self, options: Options, on_change: Option<OnChange>)
     where
         T: Merge,
@@ -282,7 +282,7 @@ impl<T: 'static> Gossip<T> {
         part
     }
 
-    /// Returns the part, which may then change the state.
+    /// Returns the gossiping part, after releasing this field's reference to the state so that the part can change it.
     #[track_caller]
     pub(crate) fn lend(&mut self) -> &Rc<Part<Gossiper>> {
         if self.part.is_some() {

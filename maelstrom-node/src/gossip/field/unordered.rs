@@ -14,7 +14,8 @@ trait Unordered: 'static {}
 impl<T: 'static, S: 'static> Unordered for HashSet<T, S> {}
 impl<K: 'static, V: 'static, S: 'static> Unordered for HashMap<K, V, S> {}
 
-/// Only for `HashSet` and `HashMap`, which can't gossip. Without it, each `insert` would add a misleading error to the one that says so.
+/// Improves the compiler's errors for `HashSet` and `HashMap`, which can't be gossiped. Without this implementation, each
+/// `insert` would add a misleading error to the one that explains the problem. Dereferencing always panics.
 impl<T: Unordered> DerefMut for Gossip<T> {
     #[track_caller]
     fn deref_mut(&mut self) -> &mut T {

@@ -10,8 +10,8 @@ use maelstrom::NodeId;
 
 use crate::gossip::{link::Link, routing::detours::Search, wire::header::Reach};
 
-/// The number of rounds for which a node without known peers waits to be contacted. Nodes that have joined it
-/// probe it twice in this time.
+/// The number of rounds for which a node without known peers waits to be contacted. Nodes that have joined its cluster probe it
+/// twice in this time.
 const ROUNDS_TO_BE_FOUND: u8 = 8;
 /// The minimum number of hops to wait for, since a peer may have changes from a node that is not a member.
 const MIN_HOPS: usize = 2;
@@ -49,7 +49,7 @@ impl CatchUp {
         self.is_done
     }
 
-    /// Returns what each peer still has to deliver.
+    /// Returns the `Reach` of the states that each peer has to deliver before this replica has caught up.
     pub(crate) fn needed(&self) -> Reach {
         if self.is_done { Reach::Nobody } else { Reach::Hops(self.hops) }
     }
@@ -58,8 +58,8 @@ impl CatchUp {
         self.hops = hops.max(MIN_HOPS);
     }
 
-    /// Makes this replica wait for members that it does not know yet. The first one to appear may have
-    /// started empty too.
+    /// Makes this replica wait some rounds to be contacted by members that it does not know yet. The first member to appear may
+    /// have started with an empty state too.
     pub(crate) fn listen(&mut self) {
         self.listening_rounds = ROUNDS_TO_BE_FOUND;
     }
@@ -99,7 +99,8 @@ impl CatchUp {
         }
     }
 
-    /// Returns whether a peer may compare its state with this replica's now.
+    /// Returns whether `peer` may reconcile its state with this replica now. While an empty replica gets its first state
+    /// transfer, only the source of that transfer may. The first peer to ask becomes the source.
     pub(crate) fn admit_question(&mut self, peer: &NodeId) -> bool {
         if matches!(self.first_copy, FirstCopy::Wanted) {
             self.first_copy = FirstCopy::Coming { source: peer.clone(), idle_rounds: 0 };
@@ -116,7 +117,8 @@ impl CatchUp {
         }
     }
 
-    /// Stops waiting for a peer that has delivered a group or has restarted. Returns whether the first copy was to come from it.
+    /// Ends the wait for the first state transfer if `peer` is its source, and returns whether it is. Called when a peer has
+    /// delivered a group of deltas, or has restarted.
     pub(crate) fn end_first_copy(&mut self, peer: &NodeId) -> bool {
         let is_first_copy = matches!(&self.first_copy, FirstCopy::Coming { source, .. } if source == peer);
         if is_first_copy {

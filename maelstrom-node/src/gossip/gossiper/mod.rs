@@ -304,7 +304,7 @@ impl Gossiper {
         }
     }
 
-    /// Wakes the handlers that have waited for this step, and sets the timers that have work.
+    /// Wakes the handlers whose waits this step has satisfied, and sets the protocol's timers if there is pending work.
     fn end_step(&mut self, ctx: &Context<Self>) {
         let Memory {
             state,

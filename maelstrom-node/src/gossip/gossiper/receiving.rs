@@ -95,7 +95,8 @@ impl Gossiper {
         link.status() != before
     }
 
-    /// Returns whether the roster has changed.
+    /// Merges a peer's membership reports into the roster, and queues the changes for other peers. Returns whether the roster has
+    /// changed.
     fn merge_roster(&mut self, ctx: &Context<Self>, checksum: Option<u64>, reports: Reports) -> bool {
         for (node, report) in reports {
             self.memory.roster.merge(node, report);
@@ -108,7 +109,8 @@ impl Gossiper {
         self.spread_reports(ctx, None) || has_learnt
     }
 
-    /// Sends a report through the cluster, as a change would go. It may reach nodes that have forgotten the restarted peer.
+    /// Announces that a peer has restarted, by spreading this node's report again. The report travels through the cluster like a
+    /// change, so it may reach nodes that have forgotten the restarted peer.
     fn announce_restart(&mut self, ctx: &Context<Self>) {
         let Memory { roster, links, chosen_peers, .. } = &mut self.memory;
         let greets_everybody = !self.options.peers.heals() && chosen_peers.is_none();

@@ -54,7 +54,7 @@ impl Gossiper {
         }
     }
 
-    /// Returns whether it has sent more than probes and acknowledgements.
+    /// Sends the batches that are due on all links. Returns whether it has sent anything other than probes and acknowledgements.
     pub(crate) fn send_to_all(&mut self, ctx: &Context<Self>, acks: Acks) -> bool {
         let link_summary = self.link_summary();
         let mut has_sent_news = false;
@@ -79,7 +79,8 @@ impl Gossiper {
         has_sent_news
     }
 
-    /// Probes the unreachable members whose turn it is. An answer makes a spare link, which routing then finds.
+    /// Probes the unreachable members that are scheduled for this round. An answer creates a spare link, which routing can then
+    /// use as a detour.
     pub(crate) fn search(&mut self, ctx: &Context<Self>) {
         for node in self.memory.search.next_turn() {
             match self.memory.links.get_mut(&node) {
@@ -90,7 +91,8 @@ impl Gossiper {
         }
     }
 
-    /// Tells the forgotten nodes whose turn it is that they are forgotten. One that still runs then becomes a member again.
+    /// Tells the forgotten nodes that are scheduled for this round that they were removed from the roster. A node that is still
+    /// running then becomes a member again.
     pub(super) fn greet_forgotten(&mut self, ctx: &Context<Self>) {
         for node in self.memory.forgotten_probes.next_turn() {
             if !self.memory.links.get(&node).is_some_and(Link::is_in_use) {
@@ -163,7 +165,7 @@ impl Gossiper {
         }
     }
 
-    /// Returns whose states this replica can pass on to a peer.
+    /// Returns the set of nodes whose states this replica can pass on to the peer of `link`.
     fn offered_reach(&self, link: &Link, link_summary: LinkSummary) -> Reach {
         let Memory { roster, search, catch_up, .. } = &self.memory;
         if catch_up.is_done() {

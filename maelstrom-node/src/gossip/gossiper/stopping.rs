@@ -66,7 +66,8 @@ impl Gossiper {
         self.memory.stopping = Some(Stopping { sent, is_task_spawned: false });
     }
 
-    /// Sends a change that an unfinished handler makes after the shutdown. A task does so, so that all its changes leave together.
+    /// Sends a change that an unfinished handler makes after the shutdown. The sending is left to a task, so that all changes of
+    /// the handler are sent together.
     pub(super) fn send_late_change(&mut self, ctx: &Context<Self>) {
         if let Some(stopping) = &mut self.memory.stopping
             && !mem::replace(&mut stopping.is_task_spawned, true)

@@ -18,7 +18,7 @@ use crate::gossip::{
 pub(crate) struct Inbox {
     /// The batches that have arrived since the last message to the peer.
     pub(crate) acks: Vec<Number>,
-    /// The latest position of the peer whose whole state this replica has.
+    /// The position in the peer's log up to which this replica has merged all of the peer's state.
     merged: Position,
     /// The groups that can't be merged yet. At most one is independent, and may be as large as the peer's state.
     held: BTreeMap<Group, Held>,
@@ -33,7 +33,8 @@ struct Held {
 }
 
 impl Inbox {
-    /// Takes a piece. Returns the deltas that the caller has to merge now.
+    /// Buffers one piece of a group of deltas. Returns the deltas of all groups that have become ready, which the caller has to
+    /// merge now.
     pub(crate) fn accept(
         &mut self,
         PlaceInGroup { group, index }: PlaceInGroup,
@@ -62,7 +63,8 @@ impl Inbox {
         ready
     }
 
-    /// Drops the groups that the peer has replaced, and those that wait for others if they exceed `max_bytes`.
+    /// Drops the buffered groups that the peer has superseded. Also drops all groups that wait for an earlier group, if together
+    /// they exceed `max_bytes`.
     pub(crate) fn trim(&mut self, max_bytes: usize) {
         let independent = self.held.keys().filter(|group| group.is_independent());
 

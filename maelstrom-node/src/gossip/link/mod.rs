@@ -31,7 +31,8 @@ const QUIET_ROUNDS: u8 = 3;
 
 #[derive(Hash)]
 pub(crate) struct Link {
-    /// The replica at the other end, once it was heard. All below but `mine` and `setbacks` is about that replica only.
+    /// The replica at the other end, once a message from it has arrived. All fields below, except `mine` and `setbacks`, describe
+    /// only that replica.
     pub(crate) peer: Option<Replica>,
     pub(crate) outbox: Outbox,
     pub(crate) inbox: Inbox,
@@ -41,13 +42,14 @@ pub(crate) struct Link {
     pub(crate) received: Reach,
     /// The reach of the states that the peer has received from this node.
     delivered: Reach,
-    /// What `delivered` becomes once the peer has the state at this position.
+    /// The next value of `delivered`, and the log position that the peer has to reach for it to take effect.
     promised: Option<(Reach, Position)>,
     mine: LinkRole,
     theirs: LinkRole,
     /// The latest position of the peer.
     head: Position,
-    /// Always 0. A saved trace draws its random numbers from the hash of a link, which has this word in steps of version 2.
+    /// Padding for the link's hash, always 0. Saved traces with steps of version 2 derive their random numbers from that hash,
+    /// which includes this word.
     hash_padding: isize,
     needs_watching: bool,
     quiet_rounds: u8,
@@ -197,7 +199,8 @@ impl Link {
         self.clear_past_setbacks();
     }
 
-    /// Returns whose states the peer has got from here. `offered` tells whose this replica has now.
+    /// Updates and returns the set of nodes whose states the peer has received from this replica. `offered` is the set of nodes
+    /// whose states this replica has now.
     pub(crate) fn delivered(&mut self, log: &Log, offered: Reach) -> Reach {
         // Without the reports, the peer may not know of all members that it has to wait for.
         if self.peer.is_none() || self.outbox.owes_reports() {
@@ -244,7 +247,7 @@ impl Link {
         }
     }
 
-    /// Whether the peer is yet to send these states.
+    /// Whether the link is in use, and the peer has not yet sent the states of all nodes within `reach`.
     pub(crate) fn awaits(&self, reach: Reach) -> bool {
         self.is_in_use() && self.received < reach
     }

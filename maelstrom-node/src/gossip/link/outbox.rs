@@ -38,7 +38,7 @@ pub(crate) struct Outbox {
     unmerged: VecDeque<Span>,
     /// The pieces of the latest changes that are not in the window yet.
     changes: VecDeque<Piece>,
-    /// A repair that still has questions.
+    /// The repair (set reconciliation) in progress, while it still has questions for the peer.
     repair: Option<Repair>,
     /// The pieces of what a repair has found that are not in the window yet.
     missing: VecDeque<Piece>,
@@ -46,11 +46,11 @@ pub(crate) struct Outbox {
     pub(crate) unreported: BTreeSet<NodeId>,
     /// The rounds for which a piece has been undeliverable.
     blocked_rounds: u8,
-    /// The size of the last such piece, so that it is logged once.
+    /// The size of the last undeliverable piece, which is kept so that the piece is logged only once.
     blocked_bytes: usize,
 }
 
-/// The positions that a peer has before and after a group.
+/// The log positions that a peer has before and after merging a group.
 #[derive(Clone, Copy, Hash)]
 struct Span {
     start: Position,
@@ -97,7 +97,7 @@ impl Outbox {
         self.needs_repair(log, peer) || self.uncollected_since(log).is_some() || self.can_report()
     }
 
-    /// Takes the changes and reports since the last interval.
+    /// Queues the changes and membership reports since the last interval for sending.
     pub(crate) fn collect(
         &mut self,
         state: &State,
@@ -190,11 +190,11 @@ impl Outbox {
         }
     }
 
-    /// Advances the undeliverable pieces, which block all later changes, by one round. Returns the size of a
-    /// piece that has just become undeliverable.
+    /// Counts one more round for the undeliverable pieces, which block all later changes. Returns the size of a piece that has
+    /// just become undeliverable.
     ///
-    /// Once such a piece is outdated, a repair takes the place of all groups. The log would not do, since the change that has
-    /// replaced the value may have come from this peer.
+    /// Once such a piece is outdated, all queued groups are replaced by a repair. Resending from the log would not suffice, since
+    /// the change that has replaced the value may have come from this peer.
     pub(crate) fn unblock(&mut self, state: &mut State) -> Option<usize> {
         let largest = self.window.undeliverable().max_by_key(|piece| piece.bytes);
         let Some(piece) = largest.filter(|_| !self.window.is_suspected()) else {

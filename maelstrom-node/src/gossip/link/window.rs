@@ -10,9 +10,10 @@ use crate::gossip::{
     wire::{Content, Number, Question, Reports},
 };
 
-/// A batch is sent again after this many rounds, of which the first may be short.
+/// The number of rounds after which an unacknowledged batch is sent again. The first of these rounds may be short.
 const ROUNDS_TO_RESEND: u8 = 3;
-/// A peer is suspected after this many rounds without an acknowledgement. So one lost message does not suffice.
+/// The number of rounds without an acknowledgement after which a peer is suspected. It is large enough that one lost message does
+/// not cause a suspicion.
 const ROUNDS_TO_SUSPECT: u8 = 5;
 
 /// A piece is sent again at once when this many pieces of later groups have arrived before it, as in TCP's fast retransmit.
@@ -22,8 +23,8 @@ const MAX_FAST_RESENDS: u8 = 3;
 /// An overdue piece is undeliverable after this many rounds in which later batches have arrived, and all of them were smaller.
 const ROUNDS_TO_UNDELIVERABLE: u8 = 5;
 
-/// A lane is full with this many batches, or with as many bytes as this many full messages have.
-/// A larger delta counts as one of these.
+/// The maximum number of batches in a lane. A lane is also full when it has as many bytes as this many full messages. A delta
+/// that is larger than a message counts as one full message.
 pub(crate) const MAX_BATCHES: usize = 64;
 pub(crate) const MAX_FULL_MESSAGES: usize = 4;
 
@@ -68,12 +69,12 @@ struct Sent {
     /// The number of the latest batch at the time of this batch's last fast retransmission, or else this
     /// batch's own number.
     latest_before: Number,
-    /// The pieces of later groups that were sent after that, and wait for this one at the peer.
+    /// The number of pieces of later groups that were sent after `latest_before`, and that wait at the peer for this batch.
     overtakes: usize,
     fast_resends: u8,
     /// Whether a later, smaller batch was acknowledged in this round, while this one was overdue.
     is_passed_over: bool,
-    /// The number of such rounds since a batch of its size last arrived.
+    /// The number of rounds in which `is_passed_over` was set, since a batch of this batch's size last arrived.
     rounds_passed_over: u8,
 }
 
@@ -143,7 +144,7 @@ impl Window {
         self.must_probe = true;
     }
 
-    /// Adds the probe that was asked for, unless another batch has taken its place.
+    /// Adds a probe to the window if one was requested, and no other batch has been added since.
     pub(crate) fn add_probe(&mut self, packer: &mut Packer) {
         if self.must_probe {
             // The acknowledgement of an older probe would not show that the peer has seen the current header.

@@ -11,7 +11,7 @@ pub(crate) fn unordered_text(value: &impl Serialize) -> String {
     json.to_string()
 }
 
-/// Whether a copy has all that the original says.
+/// Whether `copy` contains all data of `original`. The copy may have additional fields, or its array elements in another order.
 pub(crate) fn is_preserved(original: &Value, copy: &Value) -> bool {
     match (original, copy) {
         (Value::Object(original), Value::Object(copy)) => {

@@ -34,7 +34,7 @@ pub(crate) struct Repair {
 }
 
 impl Repair {
-    /// A state of up to `small_bytes` is sent without a question.
+    /// Begins a repair from a snapshot. A state of up to `small_bytes` is sent whole, without asking the peer what it lacks.
     pub(crate) fn new(snapshot: Rc<Snapshot>, small_bytes: usize) -> Self {
         let all = 0..snapshot.ids.len();
         let mut repair = Self { snapshot, unasked: Vec::new(), put_off: Vec::new(), found: Vec::new() };
@@ -47,7 +47,7 @@ impl Repair {
         repair
     }
 
-    /// Returns the position whose state the peer will have.
+    /// Returns the log position up to which the peer will have the state after this repair.
     pub(crate) fn position(&self) -> Position {
         self.snapshot.position
     }

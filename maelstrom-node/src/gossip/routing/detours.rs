@@ -39,7 +39,8 @@ pub(crate) struct Map<'m> {
 pub(crate) struct Search {
     pub(crate) unreachable: Vec<NodeId>,
     searchers: usize,
-    /// This node's place among the searchers. Leaves come first, since a broken link most likely ends at a hub.
+    /// This node's index among the nodes that take turns to probe. Leaves come first, since a broken link most likely ends at a
+    /// hub.
     place: usize,
     turn: usize,
     /// The rounds until each unreachable member has had the time to answer a probe.
@@ -50,7 +51,8 @@ pub(crate) struct Search {
 struct Components(Vec<usize>);
 
 impl Map<'_> {
-    /// Returns the other ends of the detours that this node needs, and updates its search.
+    /// Returns the peers to which this node needs a detour in order to route around broken links. Also updates `search` with the
+    /// members that remain unreachable.
     pub(crate) fn route(&self, graph: &[Edge], search: &mut Search) -> Vec<NodeId> {
         let down = self.presumed_down(graph);
 
@@ -113,10 +115,12 @@ impl Map<'_> {
         !is_broken && !down.contains(&one) && !down.contains(&other)
     }
 
-    /// Returns the nodes that a neighbour suspects, and that have not reported this link themselves.
+    /// Returns the nodes that are presumed to be down: a neighbour suspects them, and they have not reported that link
+    /// themselves.
     ///
-    /// A node that has lost a neighbour takes them to be down. Otherwise it would rely on each of their other links until that had
-    /// timed out, one after another. The other nodes presume nothing, so that one broken link does not alarm them all.
+    /// Only a node that has lost a neighbour presumes this. Without it, that node would rely on each of the suspect's other links
+    /// until the link had timed out, one after another. The other nodes presume nothing, so that one broken link does not make
+    /// them all react.
     fn presumed_down(&self, graph: &[Edge]) -> BTreeSet<usize> {
         if !self.has_lost_a_neighbour(self.me) {
             return BTreeSet::new();

@@ -12,15 +12,15 @@ use crate::gossip::{merge::delta::stable_hash, wire::Reports};
 
 /// The maximum number of members beyond those listed in `init`, so that input can't consume unbounded memory.
 pub(crate) const MAX_UNCONFIGURED_NODES: usize = 4_096;
-/// The key of the terms of the nodes that have joined or were forgotten.
+/// The storage key for the membership terms of the nodes that have joined or were forgotten.
 const MEMBERS: &str = "members";
 
 #[derive(Debug, Hash)]
 pub(crate) struct Roster {
-    /// The nodes that `init` names, this one too, by their [`rank`].
+    /// The nodes that `init` names, including this one, sorted by [`rank`].
     configured: Vec<NodeId>,
     checksum: u64,
-    /// The role of all members, with the option `same_role`. A peer of another version may name further nodes.
+    /// The role that all members must have, if the option `same_role` is set. A peer of another version may name further nodes.
     role: Option<String>,
     reports: BTreeMap<NodeId, Report>,
     /// The nodes whose reports have changed, and are in no outbox yet.
@@ -125,7 +125,8 @@ impl Roster {
         }
     }
 
-    /// Makes the configured nodes known to all if a peer was started with others.
+    /// Compares a peer's checksum of its configured nodes with this node's. If they differ, it adds a report for each configured
+    /// node, so that the whole cluster learns of them.
     pub(crate) fn compare(&mut self, their_checksum: u64) {
         if their_checksum != self.checksum {
             for node in self.configured.clone() {
@@ -147,7 +148,8 @@ impl Roster {
         }
     }
 
-    /// Corrects the report about this node, which may also be one of an earlier incarnation.
+    /// Updates this node's own report if it differs from the given lists. The outdated report may come from an earlier
+    /// incarnation.
     pub(crate) fn publish(&mut self, me: &NodeId, suspected: Vec<NodeId>, detours: Vec<NodeId>) {
         let known = self.report(me).cloned().unwrap_or_default();
 

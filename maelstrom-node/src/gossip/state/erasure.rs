@@ -20,7 +20,7 @@ const DECLARATION_PREFIX: &str = "$default ";
 pub(crate) struct ErasureCheck {
     schema: RefCell<Schema>,
     defaults: Defaults,
-    /// The writes of which the view has got only a part.
+    /// The writes that this version could decode only partly, so that the node's view lacks some of their data.
     partial_writes: BTreeMap<WriteId, PartialWrite>,
 }
 
@@ -47,7 +47,8 @@ impl ErasureCheck {
         self.partial_writes.insert(id, PartialWrite { delta: delta.clone(), leaf });
     }
 
-    /// Returns what this version does not know of a write. That is decided only now, since a declaration may arrive after the write.
+    /// Returns the data in a write that this version does not know, if any. This is computed on demand, since the declaration of
+    /// a default may arrive after the write.
     pub(super) fn unknown_in(&self, write: WriteId) -> Option<Unknown> {
         let PartialWrite { delta, leaf } = self.partial_writes.get(&write)?;
         let mut schema = self.schema.borrow_mut();

@@ -50,7 +50,7 @@ impl Log {
         Self { start: 0, entries: VecDeque::new(), bytes: 0, max_bytes }
     }
 
-    /// Notes that the state is not empty at the beginning.
+    /// Starts the log at position 1, because a state was loaded from storage and position 0 stands for the empty state.
     pub(crate) fn skip_loaded_state(&mut self) {
         self.start = 1;
     }

@@ -66,7 +66,7 @@ struct Owner {
 }
 
 impl State {
-    /// Begins with an empty `view`, into which it merges what is stored.
+    /// Creates the state from an empty `view`. If the field is durable, it merges the stored deltas into the view.
     pub(crate) fn load(
         ctx: &Context<Gossiper>,
         view: Rc<dyn Replicated>,
@@ -112,7 +112,7 @@ impl State {
         Ok(state)
     }
 
-    /// Merges a change of this node. One that can't be read back is refused.
+    /// Merges a change that this node has made. Fails if the delta can't be deserialized again.
     pub(crate) fn write(&mut self, ctx: &Context<Gossiper>, delta: Delta) -> serde_json::Result<Merged> {
         let merged = self.store.merge(&delta, self.owner.changes())?;
 
@@ -158,7 +158,8 @@ impl State {
         Rc::clone(&cached.snapshot)
     }
 
-    /// Returns whether no change has replaced any of these deltas. No later snapshot is older than the state that it looks at.
+    /// Returns whether all of these deltas are still part of the state, so that no change has replaced any. It checks the current
+    /// state, so no later snapshot is older than the one that it has checked.
     pub(crate) fn has_all(&mut self, deltas: &[Delta]) -> bool {
         self.cached.take_if(|cached| cached.snapshot.position < self.log.head());
 
@@ -223,7 +224,7 @@ impl State {
 }
 
 impl Owner {
-    /// Returns the list for the changes of this step, if the node wants them.
+    /// Returns the list that collects this step's changes for `on_change`, or `None` if the field has no such callback.
     fn changes(&mut self) -> Option<&mut Vec<Decoded>> {
         self.on_change.is_some().then_some(&mut self.changes)
     }

@@ -40,7 +40,8 @@ pub(crate) trait Replicated: Any {
     /// Merges a delta that was decoded before.
     fn merge_again(&mut self, delta: &Delta) -> bool;
 
-    /// Reads what it can of a delta that is not fully understood. The sealed delta comes with its JSON.
+    /// Decodes as much as possible of a delta that this version does not fully understand. A sealed delta in the result is paired
+    /// with its JSON.
     fn read_foreign(&self, delta: &Delta) -> Foreign<(Decoded, Delta)>;
 
     /// Returns the writes that a delta would replace.

@@ -33,16 +33,18 @@ const MIN_ORIGINALS: usize = 256;
 pub(crate) struct Store {
     /// The state that the node reads. The `Gossip` field shares it between the steps of the protocol.
     view: Rc<dyn Replicated>,
-    /// The merge of the deltas that are fully understood or sealed, once the view has others too.
+    /// A second state that merges only the deltas that are fully understood or sealed. It is `None` until `view` contains other
+    /// deltas too.
     understood: Option<Box<dyn Replicated>>,
     /// The deltas that are neither fully understood nor sealed, and are kept verbatim.
     verbatim: BTreeSet<Delta>,
     erasure: ErasureCheck,
-    /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
+    /// The original texts of deltas that this version would encode differently, by the id of this version's encoding. Keeping
+    /// them lets two versions find their states equal.
     originals: BTreeMap<u64, Delta>,
     /// The number of originals at which the superseded ones are dropped.
     max_originals: usize,
-    /// Whether a type has got a sealed delta.
+    /// Whether the state has received a sealed delta: an update from another version that a set or a map keeps verbatim.
     has_sealed: bool,
 }
 
@@ -156,7 +158,7 @@ impl Store {
         self.erasure.declarations_for(delta)
     }
 
-    /// Returns all that the replica has, and drops the originals that are superseded.
+    /// Returns the replica's whole state as deltas, and drops the original texts of the deltas that are superseded.
     pub(crate) fn compact(&mut self) -> Vec<Delta> {
         let mut deltas = self.understood.as_deref().unwrap_or(&*self.view).to_deltas();
         let mut originals = mem::take(&mut self.originals);

@@ -31,9 +31,11 @@ pub(super) struct DotRange {
 /// All dots that a replica knows. Each is live, with the key that it has inserted, or sealed, or removed for good.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Dots<K> {
-    /// The key is always `Some`. `None` is the bound of a search by the dot alone.
+    /// The live dots, each with the key that it has inserted. The key is always `Some`: `None` serves only as the bound of a
+    /// search by dot.
     live: BTreeSet<(Dot, Option<K>)>,
-    /// The first dot and the last number of each range. No two ranges overlap or touch, so equal sets look the same.
+    /// The removed dots as ranges, each stored as its first dot and its last number. No two ranges overlap or touch, so equal
+    /// sets have the same representation.
     removed: BTreeMap<Dot, u64>,
     pub(super) sealed: SealedUpdates<K>,
 }
@@ -76,7 +78,7 @@ impl<K> Dots<K> {
 }
 
 impl<K: Ord + Clone> Dots<K> {
-    /// Returns a dot that a replica has not used. It knows all of its own, since it is the first to merge them.
+    /// Returns the next unused dot of a replica. A replica knows all of its own dots, since it is the first to merge them.
     pub(super) fn next(known: Option<&Self>, replica: Replica) -> Dot {
         let end = Dot { replica, number: u64::MAX };
         let own = (end.with_number(0), None)..(end.clone(), None);
@@ -105,7 +107,8 @@ impl<K: Ord + Clone> Dots<K> {
         insertions.filter_map(|(dot, key)| Some((dot, key.as_ref()?)))
     }
 
-    /// Returns the keys of which these ranges have all dots, given how many each has.
+    /// Returns the keys that would lose all of their dots if these ranges were removed. `dots_of` returns the number of dots that
+    /// a key has.
     pub(super) fn keys_ended_by(&self, ranges: &[DotRange], dots_of: impl Fn(&K) -> usize) -> Vec<K> {
         let mut ended = BTreeMap::<_, BTreeSet<_>>::new();
         for (dot, key) in self.live_in(ranges) {
@@ -126,7 +129,8 @@ impl<K: Ord + Clone> Dots<K> {
         sealed.is_some_and(|sealed| !self.is_removed(&sealed.dot) && self.sealed.insert(*sealed))
     }
 
-    /// Removes dots, also those that are yet to arrive, and passes on the live ones. Returns whether anything has changed.
+    /// Removes ranges of dots, including dots that are yet to arrive, and calls `on_removal` for each live one. Returns whether
+    /// anything has changed.
     pub(super) fn remove(&mut self, ranges: Vec<DotRange>, mut on_removal: impl FnMut(Dot, K)) -> bool {
         let mut has_changed = false;
 

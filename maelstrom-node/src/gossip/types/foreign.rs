@@ -23,11 +23,12 @@ use crate::gossip::{
 pub struct Foreign<D> {
     /// The path to the delta's leaf, as far as it can be read.
     pub(crate) path: Path,
-    /// A delta that serializes without any loss, if a type with removal has the dot to keep it under.
+    /// The delta in a sealed form, which serializes without any loss. It exists only if a type with removal can read the dot
+    /// under which to keep it.
     pub(crate) sealed: Option<D>,
-    /// The [`leaf_id`] of its write, and the text of that write, if this version can decode it.
+    /// The [`leaf_id`] and the text of the delta's write, if this version can decode that write.
     pub(crate) write: Option<(u64, Box<str>)>,
-    /// The field of a derived struct that it changes, as `outer.inner`, if this version lacks that field.
+    /// The field of a derived struct that the delta changes, as `outer.inner`, if this version lacks that field.
     pub(crate) unknown_field: Option<String>,
 }
 

@@ -41,10 +41,12 @@ pub trait Nested {
     /// Adds a write to a view, or `amount` to the counter that the delta leads to. Returns whether the leaf has changed.
     fn show(&mut self, delta: Self::Delta, amount: i128) -> bool;
 
-    /// Takes the leaf that a delta leads to out of a view, with the keys on its path but for the first `kept` steps.
+    /// Removes the leaf that `delta` addresses from this view. It also removes the keys on the path to that leaf, except for the
+    /// first `kept` steps.
     fn hide(&mut self, delta: &Self::Delta, kept: usize);
 
-    /// Returns how much of a delta belongs in this entry of an `OrMap`. It may take out what no other entry should get.
+    /// Returns how much of a delta belongs in this entry of an `OrMap`. It may remove from `delta` the parts that no other entry
+    /// should get.
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta>;
 
     /// Reads what it can of a delta that this version does not fully understand.
@@ -110,7 +112,7 @@ impl<T: Merge> fmt::Debug for Nesting<T> {
 }
 
 impl Effect {
-    /// Returns the effect on the value that has this one under a field or a key.
+    /// Prefixes the effect's path with a field or a key, which gives the effect on the containing value.
     #[must_use]
     pub fn under(mut self, key: &impl Serialize) -> Self {
         if let Self::Write(path) | Self::Add(path, _) | Self::Remove(path) = &mut self {

@@ -11,7 +11,7 @@ use super::{super::Merge, AwMap, Counter, GrowCounter, Max, Min, OrMap, OrSet, R
 
 macro_rules! impl_schema {
     ([$($parameters:tt)*] $ready:ty => $content:ty) => {
-        /// With the feature `schemars`.
+        /// Uses the JSON schema of the serialized content. Requires the feature `schemars`.
         impl<$($parameters)*> JsonSchema for $ready {
             fn inline_schema() -> bool {
                 true

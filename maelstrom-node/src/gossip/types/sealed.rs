@@ -11,7 +11,8 @@ use serde::{Serialize, Serializer, de::DeserializeOwned};
 
 use super::dots::{Dot, DotRange};
 
-/// The removed ranges of a delta that can be sealed. Any others would be lost with its dot.
+/// An empty list of removed ranges. Only a delta without removals can be sealed, because its removals would be lost together with
+/// its dot.
 pub(super) type NoRemovals = [DotRange; 0];
 
 #[derive(Debug, Clone)]

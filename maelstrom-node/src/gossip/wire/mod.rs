@@ -144,7 +144,8 @@ impl Packet {
         has_deltas && content.group.is_none() || !receipt.acks.is_empty() && receipt.merged.is_none()
     }
 
-    /// Returns the answer to a question that it acknowledges. A peer that gives none gets the whole state.
+    /// Returns the peer's answer to the question that this packet acknowledges. A missing answer counts as `Empty`, so such a
+    /// peer is sent the whole state.
     pub(crate) fn answer(&self) -> &Answer {
         self.content.answer.as_ref().unwrap_or(&Answer::Empty)
     }

@@ -15,7 +15,8 @@ use crate::gossip::{link::Link, state::log::Position};
 
 #[derive(Default)]
 pub(crate) struct Waiters {
-    /// By the number of peers that they wait for, if any. Positions only grow, so a queue reaches its goals in order.
+    /// The waiting handlers, grouped by the number of peers that they wait for, if any. Log positions only grow, so the waiters
+    /// of one queue become ready in order.
     waiting: Queues<Option<usize>, Waiter>,
     /// The largest number of peers that any handler has waited for.
     max_peers: usize,
@@ -26,7 +27,7 @@ pub(crate) struct Waiters {
 #[derive(Clone, Copy, PartialEq, Hash)]
 pub(crate) enum Goal {
     CaughtUp,
-    /// This many peers have the state at this position.
+    /// Wait until `peers` peers have the state up to the log position `position`.
     Replicated {
         position: Position,
         peers: usize,
@@ -56,7 +57,8 @@ impl Waiters {
         receiver
     }
 
-    /// Returns the number of links to keep. With twice as many as needed, no handler has to wait until a failed peer is noticed.
+    /// Returns the number of links to keep: twice as many as any handler has needed, so that no handler has to wait until a
+    /// failed peer is detected.
     pub(crate) fn wanted_peers(&self) -> usize {
         self.max_peers.saturating_mul(2)
     }
@@ -86,8 +88,10 @@ impl Waiters {
 }
 
 impl Goal {
-    /// `known` has the position of each peer. The number of `members` is given once this replica has caught up, because a node that has
-    /// just started may not know of those that have joined.
+    /// Returns the result of waiting for this goal, or `None` if the wait continues.
+    ///
+    /// `known` has the log position that each peer has reached. The number of `members` is given only once this replica has
+    /// caught up, because a node that has just started may not know of the members that have joined.
     fn outcome(self, known: &[Position], members: Option<usize>) -> Option<Result<()>> {
         let Self::Replicated { position, peers } = self else { return members.map(|_| Ok(())) };
 

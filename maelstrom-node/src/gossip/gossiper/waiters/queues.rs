@@ -8,7 +8,7 @@ pub(crate) trait Cancellable {
     fn is_cancelled(&self) -> bool;
 }
 
-/// Waiters by their kind `K`. None is ready before an earlier one of its kind.
+/// FIFO queues of waiters, one for each kind `K`. A waiter never becomes ready before an earlier waiter of the same kind.
 pub(crate) struct Queues<K, W> {
     /// The queue of each kind. No queue is empty. Each waiter is paired with its arrival number.
     by_kind: BTreeMap<K, VecDeque<(u64, W)>>,

@@ -18,13 +18,14 @@ use crate::gossip::{
 pub struct AwMapDelta<K, D> {
     pub(super) update: Option<Update<K, D>>,
     pub(super) removed: Vec<DotRange>,
-    /// The additions that a removal has seen. It names no key, of which its version may read only a part.
+    /// The dot of a counter, and the additions under it that a removal has seen and undoes. It names no key, since the removing
+    /// version may be able to read only a part of the key.
     pub(super) undone: Option<(Dot, Additions)>,
     /// An update that this version can't read. If there is one, the other fields are empty.
     pub(super) sealed: Option<Box<Sealed<Path>>>,
 
     // The rest is not serialized.
-    /// What an edit removes, for an `AwMap` around this one.
+    /// The path that an edit removes, for use by an `AwMap` that contains this map.
     pub(super) removed_path: Option<Path>,
     pub(super) removed_keys: Vec<K>,
     pub(super) removed_within: Vec<(K, D)>,
@@ -54,11 +55,11 @@ pub(super) struct Outline<'j> {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(super) struct Tally {
     pub(super) added: Additions,
-    /// What the map knows to be undone. Not serialized.
+    /// The additions that the map knows to be undone by removals. Not serialized.
     pub(super) removed: Additions,
 }
 
-/// The first additions under a dot.
+/// The count and the sum of the first additions that a replica has made to a counter under one dot.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Additions {
     count: u64,
@@ -145,7 +146,7 @@ impl<K, D> Update<K, D> {
 }
 
 impl<K: Clone, D: Clone + Serialize> Update<K, D> {
-    /// Returns whether it replaces a known update of the same dot.
+    /// Returns whether this update replaces `known`, an update with the same dot.
     pub(super) fn is_later_than(&self, known: &Self) -> bool {
         let added = |update: &Self| update.tally.map(|tally| tally.added);
         added(self).cmp(&added(known)).then_with(|| self.text().cmp(&known.text())).is_gt()

@@ -18,7 +18,7 @@ use crate::gossip::{
     },
 };
 
-/// The value of a key.
+/// The target of an edit of the value under one key of an `AwMap`.
 struct AtKey<'e, M: Merge, K> {
     map: Edit<'e, M>,
     key: K,
@@ -84,7 +84,8 @@ where
         has_changed
     }
 
-    /// Returns the dots at or below a path, readable or not. The dot of a counter has its additions.
+    /// Returns the dots of the updates at or below a path, including updates that this version can't read. The dot of a counter
+    /// is paired with its additions.
     fn received_at<'s>(&'s self, path: &'s Path) -> BTreeMap<&'s Dot, Option<Additions>> {
         let mut received = BTreeMap::new();
         let Some(map) = self.get() else { return received };
@@ -109,7 +110,8 @@ where
         keys
     }
 
-    /// Returns whether the value has changed.
+    /// Writes `delta` to the leaf at `path`, and removes the earlier writes that it supersedes. Returns whether the value has
+    /// changed.
     fn write_at(&mut self, path: &Path, key: K, delta: V::Delta) -> bool {
         // Other replicas have dropped a stand-in, so no write may lose against it.
         let counts = |dot: &Dot| self.understands(&dot.replica) && !self.is_removed(dot);
@@ -127,7 +129,7 @@ where
         self.publish(update, superseded) && is_new
     }
 
-    /// Returns whether a write changes the leaf that these updates make.
+    /// Returns whether `delta` would change the leaf value that results from merging `updates`.
     fn adds_to<'u>(updates: impl Iterator<Item = &'u Update<K, V::Delta>>, delta: &V::Delta) -> bool {
         let mut leaf = V::default();
         for update in updates {
@@ -145,7 +147,8 @@ where
         self.publish(Update::new(key, dot, delta, Some(tally)), Vec::new())
     }
 
-    /// Applies an update, and then ends this replica's spent dots, under which it adds nothing more.
+    /// Applies an update, and then removes the `superseded` dots and this replica's spent dots, under which it adds nothing more.
+    /// Returns whether the update has changed the state.
     fn publish(&mut self, update: Update<K, V::Delta>, superseded: Vec<Dot>) -> bool {
         let author = &update.dot.replica;
         let first = (Dot { replica: author.clone(), number: 0 }, Path::new());

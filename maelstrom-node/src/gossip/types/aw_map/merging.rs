@@ -154,7 +154,8 @@ where
 }
 
 impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
-    /// Returns the path of an update and what its dot will stand for, unless it changes nothing.
+    /// Returns the path of an update, and the update to keep under its dot, without the additions that are already undone.
+    /// Returns `None` if the update changes nothing.
     fn news_in(&self, update: &Update<K, V::Delta>) -> Option<(Path, Update<K, V::Delta>)> {
         if self.dots.is_removed(&update.dot) {
             return None;
@@ -178,7 +179,7 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
         self.undone.get(dot).copied().unwrap_or_default()
     }
 
-    /// Returns what a dot stands for once some of its additions are undone.
+    /// Returns the updates under a dot, with their paths, as they are after `additions` have been undone.
     fn reduced_by(&self, dot: &Dot, additions: Additions) -> Vec<(Path, Update<K, V::Delta>)> {
         let ranges = [DotRange::of(dot)];
         let paths = self.dots.live_in(&ranges).map(|(_, path)| path);
@@ -235,7 +236,8 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
         has_changed
     }
 
-    /// Returns the updates that go when these dots are removed, stand-ins too.
+    /// Returns the dot and the path of each update that is dropped when these ranges of dots are removed. That includes
+    /// stand-ins: removed writes that were kept because their leaf has a sealed update.
     fn ended_by(&self, ranges: &[DotRange]) -> BTreeSet<(Dot, Path)> {
         let removed: BTreeSet<&Dot> = self.dots.held_in(ranges).collect();
         let is_removed = |dot: &Dot| removed.contains(dot) || self.dots.is_removed(dot);
@@ -263,7 +265,8 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
         ended
     }
 
-    /// Whether an update is a write that no other one hides. Of equal writes, the one with the last dot counts.
+    /// Whether a removed update may stay in its leaf in place of a sealed one: it is a write that no other write supersedes.
+    /// Among equal writes, only the one with the greatest dot qualifies.
     fn can_stand_in(update: &Update<K, V::Delta>, leaf: &Leaf<K, V::Delta>) -> bool {
         let hides = |other: &Update<K, V::Delta>| {
             supersedes::<V>(&other.delta, update.delta.clone())

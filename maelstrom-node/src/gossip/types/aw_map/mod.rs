@@ -83,11 +83,11 @@ use crate::gossip::Merge;
 #[doc(alias = "add-wins map")]
 #[derive(Clone)]
 pub struct AwMap<K, V: Merge> {
-    /// Views of `leaves`.
+    /// The value of each key as the node reads it, computed from `leaves`.
     values: BTreeMap<K, V>,
     leaves: BTreeMap<Path, Leaf<K, V::Delta>>,
     spent: BTreeMap<(Dot, Path), Update<K, V::Delta>>,
-    /// The removed additions of dots that have not ended, or not yet arrived.
+    /// The undone additions to counters, for each dot that has not been removed entirely, or whose update has not arrived yet.
     undone: BTreeMap<Dot, Additions>,
     dots: Dots<Path>,
 }

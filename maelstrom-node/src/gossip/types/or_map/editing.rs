@@ -15,7 +15,8 @@ use crate::gossip::{
     },
 };
 
-/// The value of a key, for a replica that updates one of its entries.
+/// The target of an edit of the value under one key of an `OrMap`. `dot` identifies the entry of that key which the replica
+/// updates.
 struct InEntry<'e, M: Merge, K> {
     map: Edit<'e, M>,
     key: K,
@@ -173,7 +174,8 @@ impl<V: Merge> Entries<V> {
         own.or_else(|| self.by_dot.keys().next())
     }
 
-    /// Returns the entries that a delta goes to, each with what it gets.
+    /// Distributes a delta among the entries of a key. Returns the dot of each entry that receives something, with the delta for
+    /// it. `own` is the entry that this replica updates.
     fn file(&self, mut delta: V::Delta, own: &Dot) -> Vec<(Dot, V::Delta)> {
         let own_claim =
             self.by_dot.get(own).map_or(Claim::None, |value| nesting::claim(value, &mut delta.clone()));
@@ -197,10 +199,10 @@ impl<V: Merge> Entries<V> {
     }
 }
 
-/// Returns the name under which a replica changes an entry.
+/// Returns the replica identity under which `replica` changes this entry.
 ///
-/// A replica forgets a removed entry as it does in a restart, while others may still have it. So it is a new
-/// replica in each entry, or its shares of counters and its dots there would be mistaken for each other.
+/// A replica forgets a removed entry, as it would in a restart, while other replicas may still have that entry. So it uses a new
+/// identity in each entry. Otherwise its counter sums and its dots in different entries would be mistaken for each other.
 fn author_within(entry: &Dot, replica: &Replica) -> Replica {
     let creator = entry.replica.node().bytes().map(u64::from);
     let words = [replica.incarnation(), entry.replica.incarnation(), entry.number].into_iter().chain(creator);

@@ -25,8 +25,8 @@ impl Backlog {
         self.bytes.set(self.bytes.get() + bytes);
     }
 
-    /// Adds a message that waits for a condition. Such messages get only half of the capacity, so that they
-    /// can't keep out the write that they wait for.
+    /// Counts a message whose handler waits for a condition, or fails if there are too many. Such messages get only half of the
+    /// backlog's capacity, so that they can't keep out the write that they wait for.
     pub(crate) fn add_waiter(&self, bytes: usize) -> Result<()> {
         let (max_messages, max_bytes) = (MAX_WAITING_MESSAGES / 2, MAX_LINE_BYTES / 2);
 

@@ -10,7 +10,7 @@ use crate::base::{
     wire::{NodeId, PayloadSerializer, RawMessage},
 };
 
-/// How the reply subjects of NATS begin, within an account and across accounts. They are the names of clients there.
+/// The prefixes of NATS reply subjects, within an account and across accounts. On NATS, a client's name is its reply subject.
 const REPLY_SUBJECTS: [&str; 2] = ["_INBOX.", "_R_."];
 
 /// An error reply with a field by which a program can distinguish it from the error for a type without a

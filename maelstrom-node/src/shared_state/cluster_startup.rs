@@ -16,7 +16,8 @@ use super::output::Output;
 /// appeared up to 230 ms after the first.
 const BASE_STARTUP_TIME: Duration = Duration::from_millis(500);
 const STARTUP_TIME_PER_NODE: Duration = Duration::from_millis(20);
-/// Maelstrom waits 10 s for the reply to `init`, which may depend on a delayed request.
+/// The upper limit on the time for which messages are delayed at startup. Maelstrom waits 10 s for the reply to `init`, which may
+/// depend on a delayed request.
 const MAX_STARTUP_TIME: Duration = Duration::from_secs(5);
 /// How much longer the startup may take on a busy machine.
 const LATE_START: Duration = Duration::from_secs(3);
@@ -31,7 +32,7 @@ pub(crate) struct ClusterStartup {
     /// Whether the node has a disk. Maelstrom gives its nodes none, so a node with a disk does not run under
     /// Maelstrom.
     has_disk: bool,
-    /// The time until which a participant may be late, unless a message shows that none is.
+    /// The time until which another participant may still be starting, unless a message shows that the cluster is up.
     in_doubt_until: Cell<Duration>,
 }
 

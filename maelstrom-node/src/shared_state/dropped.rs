@@ -46,7 +46,8 @@ pub(crate) enum Dropped {
     Acknowledgement {
         kind: &'static str,
     },
-    /// Like `Acknowledgement`, where the sender may or may not wait.
+    /// A handler has replied to a one-way message, as in `Acknowledgement`, but it is unknown whether the sender waits for that
+    /// reply.
     ReplyToOneWay {
         kind: &'static str,
     },

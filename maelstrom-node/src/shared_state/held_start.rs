@@ -22,13 +22,14 @@ const UNFINISHED: &str = "$durable/unfinished";
 
 #[derive(Default)]
 pub(crate) struct HeldStart {
-    /// The number of the first record that has to be durable before a message leaves. `None` unless a start is held.
+    /// The number of the first record that has to be durable before a message is sent. `None` unless the writes of a start are
+    /// being buffered.
     first_own_record: Cell<Option<u64>>,
     /// The version that the held start gives to older data.
     new_version: Cell<Option<u32>>,
 }
 
-/// What a start has stored about its migration, if that became durable before the start had ended.
+/// The stored progress of a start whose migration became durable before the start had finished.
 struct UnfinishedStart {
     version: u32,
     /// The data that this start had not read yet. The migration does not run again, so it can't read the other data again.
@@ -39,7 +40,7 @@ struct UnfinishedStart {
 serde_for_struct!(UnfinishedStart { version, unread_fields, unread_parts });
 
 impl HeldStart {
-    /// Holds the writes of the running start. All its writes so far are those of migrations.
+    /// Begins to buffer the writes of the running start. All of its writes so far come from migrations.
     pub(crate) fn begin(&self, store: &Store, new_version: Option<u32>) {
         self.first_own_record.set(Some(store.next_record()));
         self.new_version.set(new_version);
@@ -56,7 +57,8 @@ impl HeldStart {
 }
 
 impl Runtime {
-    /// Completes the output of a held start, from which it may take messages back.
+    /// Decides what the driver gets while the writes of a start are buffered. Once the start has written more than its
+    /// migrations, one-way messages are kept back, and any other message releases the buffered writes with it.
     #[cold]
     pub(super) fn hold_or_release(&self, output: &mut Output) {
         let (store, start) = (&self.store, &self.held_start);
@@ -82,7 +84,8 @@ impl Runtime {
     }
 }
 
-/// Returns the version that an earlier start has stored without succeeding. The data which that start has read counts as read.
+/// Continues from an earlier start that stored its migration but did not succeed, if there was one, and returns the version that
+/// it stored. The data which that start has read counts as read.
 pub(crate) fn resume_unfinished_start(store: &Store) -> Result<Option<u32>> {
     let Some(start) = Storage::new(store).part(UNFINISHED).get::<UnfinishedStart>("")? else {
         return Ok(None);

@@ -25,7 +25,7 @@ pub(crate) struct Hints {
     /// Whether hints go to stderr instead of the log, which a unit test may compare. A hint about a certain
     /// mistake goes to both.
     pub(crate) go_to_stderr: Cell<bool>,
-    /// Whether hints are disabled. They are once the node stops, since that drops the calls that it has
+    /// Whether hints are disabled. They are disabled once the node stops, since stopping drops the calls that the node has
     /// prepared.
     pub(crate) are_off: Cell<bool>,
 }

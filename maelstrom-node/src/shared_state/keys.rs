@@ -44,17 +44,19 @@ pub(crate) struct Keys {
     /// The number and size of the retries that wait for a running handler, over all keys.
     retries: Backlog,
     seed: u64,
-    /// The number of keys that it has made for its own calls.
+    /// The number of idempotency keys that the node has generated for its own calls.
     made: Cell<u64>,
     pub(crate) sessions: Sessions,
-    /// An error 11 whose key is not settled yet. Always `None` between two steps.
+    /// An error 11 (`temporarily-unavailable`) that was sent in this step, while it is undecided whether to store it or to free
+    /// its key. Always `None` between two steps.
     refusal: RefCell<Option<Refusal>>,
     pub(crate) noted_effects: Cell<u64>,
     /// The number of handlers that have begun.
     pub(crate) handler_runs: Cell<u64>,
     /// Whether the node has fields whose changes the runtime can't see.
     pub(crate) has_plain_fields: Cell<bool>,
-    /// Whether the running handler is a read with the context that has neither failed nor tried an effect. Its reply is not stored.
+    /// Whether the running handler is a read that takes the context, and has so far neither failed nor attempted a side effect.
+    /// The reply of such a handler is not stored.
     pub(crate) is_reading: Cell<bool>,
 }
 
@@ -66,7 +68,8 @@ struct Refusal {
     first_record: u64,
 }
 
-/// The obligation to answer all attempts with one key. If it is dropped without a reply, the key stays used.
+/// The obligation to answer all attempts of a request with one idempotency key. If the claim is dropped without a reply, the key
+/// still counts as used.
 pub(crate) struct Claim {
     runtime: Rc<Runtime>,
     pub(crate) key: Rc<str>,
@@ -81,15 +84,16 @@ pub(crate) struct HeldReply {
 
 struct Running {
     request: Request,
-    /// The place of the key's `begun` entry, if the handler has returned without a reply.
+    /// Where the key's `begun` entry is stored, if the handler has returned without a reply.
     begun: Option<Place>,
-    /// The entries of earlier calls of its session. They refuse late copies until this call has an entry.
+    /// The stored entries of earlier calls in the same session. They are kept until this call has an entry, so that late
+    /// duplicates are refused.
     earlier: Vec<Place>,
     /// Whether the handler may run again after a restart.
     is_repeatable: bool,
     /// The number of the first record that the handler could write.
     first_record: u64,
-    /// [`Keys::handler_runs`] at its arrival.
+    /// The value of [`Keys::handler_runs`] when the request arrived.
     handler_runs: u64,
     retries: Vec<Attempt>,
 }
@@ -158,10 +162,11 @@ impl Runtime {
         self.keys.noted_effects.update(|count| count + 1);
     }
 
-    /// Notes that the runtime has returned an error to a handler, which `?` may make its reply.
+    /// Notes that the runtime has returned an error to a handler, which `?` may turn into the handler's reply. In a node with
+    /// plain fields, whose changes the runtime can't see, that counts as a side effect.
     ///
-    /// A handler that makes error 11 itself says that its plain fields are unchanged. One that passes the error on says nothing,
-    /// and nobody else can tell.
+    /// A handler that creates error 11 itself thereby states that its plain fields are unchanged. A handler that only propagates
+    /// the error makes no such statement, and the runtime can't check.
     pub(super) fn note_error_for_handler(&self) {
         if self.keys.has_plain_fields.get() {
             self.note_effect();
@@ -199,9 +204,11 @@ impl Runtime {
         Ok(self.serialize(&KeyedRequest { key, request })?)
     }
 
-    /// Returns the time by which keys age. In the model checker none does, or states would differ by their clocks.
+    /// Returns the time that is used to expire idempotency keys. In the model checker it is always zero, since otherwise states
+    /// would differ by their clocks.
     ///
-    /// Jumps of time do not count. A client's clock does not jump, so it would retry with a key that has expired.
+    /// Simulated jumps of time are left out. A client's clock does not jump, so the client would retry with a key that has
+    /// expired.
     pub(crate) fn time_of_keys(&self) -> Duration {
         if self.fingerprints().is_some() { Duration::ZERO } else { self.now().saturating_sub(self.jumped()) }
     }
@@ -264,7 +271,8 @@ impl Runtime {
         }
     }
 
-    /// Frees the key of a refusal, unless its step has written something. The durable fields have to be saved first.
+    /// Frees the key of a request that was answered with error 11 in this step, so that a retry runs again. If the step has
+    /// written something, it stores the error as the key's reply instead. The durable fields have to be saved first.
     #[inline]
     pub(crate) fn settle_refusal(&self) {
         let Some(first_record) = self.keys.refusal.borrow().as_ref().map(|refusal| refusal.first_record)
@@ -299,7 +307,8 @@ impl Runtime {
         }
     }
 
-    /// Stores that the handler of a key has begun, unless it has replied or is repeatable.
+    /// Stores a `begun` entry for a key, which records that its handler has started. Does nothing if the handler has replied or
+    /// is repeatable.
     pub(crate) fn store_as_begun(&self, key: &str) {
         if let Some(Running { request, begun, earlier, is_repeatable: false, .. }) =
             self.keys.running.borrow_mut().get_mut(key)
@@ -411,7 +420,7 @@ impl Drop for Claim {
 }
 
 impl HeldReply {
-    /// Whether it answers an earlier request than the one that is being handled.
+    /// Whether this reply answers an earlier request than the one that is being handled.
     pub(crate) fn is_deferred(&self) -> bool {
         let keys = &self.claim.runtime.keys;
         keys.running

@@ -37,7 +37,7 @@ pub(crate) struct Links {
     timeouts: RefCell<Timeouts>,
     /// The round-trip estimators, by receiver. Empty in an engine with fingerprints.
     round_trips: RefCell<BTreeMap<NodeId, RoundTrips>>,
-    /// The error of the last message that has failed. A panic is a crash.
+    /// The error code of the last message whose handler has failed. A panic counts as `crash`.
     pub(crate) last_failure: Cell<Option<ErrorCode>>,
 }
 
@@ -48,7 +48,7 @@ pub(crate) enum Delivery {
     Taken,
     /// The handler has asked for a retry, so the sender's next batch delivers the message again.
     Retry,
-    /// Only another program can take the message.
+    /// This program can't handle the message, so it stays unacknowledged and blocks the link until another program can.
     Held,
 }
 
@@ -174,7 +174,7 @@ impl Runtime {
         }
     }
 
-    /// Makes the batches ready that have timed out.
+    /// Marks the batches whose acknowledgement is overdue as ready to be sent again.
     #[inline]
     pub(crate) fn time_out_batches(&self) {
         while let Some(receiver) = self.first_timed_out() {
@@ -183,7 +183,8 @@ impl Runtime {
         }
     }
 
-    /// Sends the batches that are ready. At the end of a step they have all that it has queued.
+    /// Sends the batches of reliable messages that are ready. At the end of a step, they include all messages that the step has
+    /// queued.
     #[inline]
     pub(crate) fn send_batches(&self) {
         if self.links.outbox.borrow().is_ready() {
@@ -282,7 +283,8 @@ impl Runtime {
         }
     }
 
-    /// Logs that a link waits. The previous line of the log has the cause.
+    /// Logs that the reliable messages from `sender` are blocked, because this program can't handle the next one. The previous
+    /// line of the log has the cause.
     fn warn_of_hold(&self, sender: &NodeId) {
         self.warn(format_args!(
             "reliable messages from {sender} wait, because this program can't take the next one: start a program that \

@@ -213,7 +213,8 @@ pub(crate) struct Ids {
     pub(crate) in_reply_to: Option<u64>,
 }
 
-/// Makes the text of a payload a body: adds the prefix of a part to the type, and the ids after the fields.
+/// Turns the JSON text of a payload into a message body: prepends a part's `prefix` to the type, and appends the ids after the
+/// fields.
 #[inline(always)]
 pub(super) fn complete_body(text: &mut Vec<u8>, prefix: &str, ids: Ids) -> serde_json::Result<()> {
     const TYPE: &[u8] = br#"{"type":""#;

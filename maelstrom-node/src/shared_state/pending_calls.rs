@@ -30,7 +30,8 @@ pub(crate) struct PendingCalls {
     pub(crate) closed: Cell<bool>,
     next_id: Cell<u64>,
     pub(crate) timeout: Cell<Duration>,
-    /// Whether a call whose timeout outlasts its key goes on with follow-ups. Only the client of a service loses attempts that early.
+    /// Whether a call whose timeout is longer than the lifetime of its idempotency key continues with follow-up requests. This is
+    /// set only for the client of a service, since no other caller loses attempts that early.
     pub(crate) follows_up: Cell<bool>,
     /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
     pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
@@ -89,8 +90,8 @@ impl PendingCalls {
         Self { next_id: Cell::new(u64::from(start) << 20), timeout: Cell::new(timeout), ..Self::default() }
     }
 
-    /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored. So is the reply of
-    /// another node than the one that was called, for which the reason is returned.
+    /// Completes the call that a message replies to. Late, duplicate and unknown replies are ignored. A reply from a node other
+    /// than the one that was called is dropped too, and the reason is then returned.
     pub(crate) fn complete(&self, in_reply_to: u64, message: &RawMessage<'_>, line: &str) -> Option<Dropped> {
         let call = match self.calls.borrow_mut().entry(in_reply_to) {
             Entry::Occupied(call) if call.get().to == message.src => call.remove(),
@@ -190,7 +191,7 @@ pub(crate) struct ReplyReceiver {
 }
 
 impl ReplyReceiver {
-    /// Registers a call, whose request is then to be sent to this node with this id.
+    /// Registers a pending call. The caller then has to send the request to `to`, with this `msg_id`.
     pub(crate) fn new(runtime: &Rc<Runtime>, to: &NodeId, msg_id: u64) -> Self {
         let slot = Rc::default();
         let call = PendingCall { to: to.clone(), deadline: None, slot: Rc::clone(&slot) };

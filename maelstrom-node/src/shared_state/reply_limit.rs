@@ -17,7 +17,7 @@ impl Runtime {
         self.max_reply_of_wrapper.or_else(of_host)
     }
 
-    /// Writes a reply into an empty buffer, or the error in its place.
+    /// Writes a reply into the empty buffer `text`. If the reply exceeds the size limit, it writes an error instead.
     #[inline]
     pub(crate) fn write_reply(
         &self,

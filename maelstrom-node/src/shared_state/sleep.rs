@@ -41,7 +41,7 @@ impl Sleepers {
         self.wakers.borrow().len()
     }
 
-    /// Writes which sleeping task is woken when.
+    /// Writes the remaining time of each sleeping task, and the hash of the step in which it began to sleep, for a fingerprint.
     pub(crate) fn describe(&self, now: Duration, writer: &mut impl fmt::Write) -> fmt::Result {
         self.wakers
             .borrow()
@@ -65,7 +65,7 @@ impl Sleepers {
         }
     }
 
-    /// Like [`hash_pending`](Self::hash_pending), without the order of those that end in the same millisecond.
+    /// Like [`hash_pending`](Self::hash_pending), but ignores the order of sleeps that end in the same millisecond.
     pub(crate) fn hash_unordered(&self, now: Duration, hasher: &mut impl Hasher) {
         let wakers = self.wakers.borrow();
         let mut sleeps: Vec<_> =

@@ -95,7 +95,7 @@ impl Supervision {
         self.current.borrow().clone()
     }
 
-    /// Runs a further part of an activity, and then returns to the one that it has interrupted, if any.
+    /// Runs `part` as a continuation of `activity`, and then restores the activity that was current before, if any.
     #[inline]
     pub(crate) fn resume<R>(&self, activity: Option<&Activity>, part: impl FnOnce() -> R) -> R {
         let interrupted = if self.is_on() { self.switch_to(activity.cloned()) } else { None };

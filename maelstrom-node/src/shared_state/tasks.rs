@@ -28,7 +28,8 @@ pub(crate) type BoxFuture<T = ()> = Pin<Box<dyn Future<Output = T>>>;
 pub(crate) struct Tasks {
     /// New tasks for the engine's next step.
     pub(crate) spawned: RefCell<Vec<HandlerTask>>,
-    /// Handlers that take a handle, and begin when the node is no longer borrowed. Only a batch of messages leaves several.
+    /// The queue of handlers that take a handle, and that begin once the node is no longer borrowed. It holds more than one only
+    /// after a batch of messages.
     pub(crate) unbegun: RefCell<VecDeque<HandlerTask>>,
     /// The number of polls of tasks in this step.
     pub(crate) polls: Cell<usize>,
@@ -132,7 +133,7 @@ impl HandlerTask {
         Self { runtime: Rc::clone(runtime), name, line, activity, message_bytes: None, future: Some(future) }
     }
 
-    /// Counts the handler's message, if it has one, as waiting until the task ends.
+    /// Counts the handler's message, if it has one, towards the node's backlog until the task ends.
     pub(crate) fn holding(mut self, message_bytes: Option<usize>) -> Self {
         if let Some(bytes) = message_bytes {
             self.runtime.input.backlog.add(bytes);
@@ -142,7 +143,8 @@ impl HandlerTask {
         self
     }
 
-    /// Returns its line if it is that message's handler, and not a task that the handler has spawned.
+    /// Returns the number of the task's input line if the task is that message's handler. Returns `None` for a task that the
+    /// handler has spawned.
     pub(crate) fn own_line(&self) -> Option<u64> {
         self.message_bytes.and(self.line)
     }

@@ -59,7 +59,8 @@ impl Runtime {
         self.time_jumps.period_end.get().saturating_sub(self.now())
     }
 
-    /// Counts timers that were already due when other timers set them.
+    /// Counts timers that were already overdue when another timer set them, for the rate limit on catching up after a jump of
+    /// time.
     pub(crate) fn count_catch_ups(&self, timers: usize) {
         let jumps = &self.time_jumps;
         if jumps.own.get().is_none() {

@@ -14,11 +14,12 @@ use crate::{
     storage::text_size,
 };
 
-/// A step counts as full at its size limit divided by this number, so each transaction can use nearly all of
+/// A step counts as full once its records reach its size limit divided by this number. So each transaction can use nearly all of
 /// the limit.
 const FULL_DIVISOR: usize = 16;
 
-/// Work for the end of the open transaction. It learns whether the transaction has had an effect, or why it was undone.
+/// A callback that runs when the open transaction ends. It receives whether the transaction has had an effect, or the error for
+/// which it was undone.
 type Action = Box<dyn FnOnce(&Runtime, Result<bool, &Error>)>;
 
 #[derive(Default)]
@@ -31,13 +32,13 @@ pub(crate) struct Transactions {
     pub(crate) sent_reads: Cell<usize>,
     /// The number of its other requests.
     pub(crate) sent_writes: Cell<usize>,
-    /// While a handler or a task is polled, the count of its writes that have reached no node. A call keeps the count of its sender,
-    /// since another handler may await its end.
+    /// The number of write requests of the currently polled handler or task that have reached no node. Each call keeps the
+    /// counter of the handler that sent it, since another handler may await the call's result.
     pub(crate) undelivered_writes: RefCell<Option<Rc<Cell<usize>>>>,
     pub(crate) held_replies: RefCell<Vec<HeldReply>>,
     pub(crate) actions: RefCell<Vec<Action>>,
     pub(crate) step_size: StepSize,
-    /// Why the fields may differ from the storage outside of any transaction, which stops the node.
+    /// An error that stops the node, because its fields may differ from the storage outside of any transaction.
     pub(crate) fatal: Cell<Option<Error>>,
 }
 

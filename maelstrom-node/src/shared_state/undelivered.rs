@@ -5,7 +5,8 @@ use std::fmt;
 
 use crate::base::error::{Error, ErrorCode};
 
-/// The field with the receiver. The code alone proves nothing, since a handler may pass on the error of its own call.
+/// The field of an error that names the receiver to which a request could not be delivered. The error code alone does not prove
+/// that, since a handler may pass on the error of its own call.
 const RECEIVER: &str = "unknown_node";
 
 /// Returns the error for a request that was delivered to no node.

@@ -28,7 +28,7 @@ const TEST_DELAY: Duration = Duration::from_secs(1);
 
 pub(crate) type Condition = Rc<dyn Fn() -> bool>;
 
-/// An entry of any durable map, for which the waiter with an id can register.
+/// An entry of a durable map of any type, with which waiters can register by their ids.
 pub(crate) trait WatchedEntry {
     fn add(&self, id: u64);
 
@@ -43,11 +43,11 @@ pub(crate) struct Waiters {
     next_id: Cell<u64>,
     /// Whether the node may have changed since its waiters were tested.
     has_changed: Cell<bool>,
-    /// When they are tested even without a change.
+    /// The time at which the waiters' conditions are evaluated even if no change was noted.
     delayed_test: Cell<Option<Duration>>,
     /// Whether the node or a part has fields that change without a record.
     pub(crate) has_volatile_fields: Cell<bool>,
-    /// Whether the last wait of the open transaction has reached its limit.
+    /// Whether the last wait in the open transaction has timed out.
     pub(crate) has_timed_out: Cell<bool>,
     /// The waiters whose entries were written since they were tested.
     written: RefCell<BTreeSet<u64>>,
@@ -74,7 +74,8 @@ pub struct Until {
 }
 
 impl Runtime {
-    /// Notes that code has the node mutably. If its transaction stores something, that is a [change](Waiters::note_change) in any case.
+    /// Notes that code has mutable access to the node, so that the waiters' conditions have to be evaluated, at once or after a
+    /// delay. If the code's transaction stores something, that is a [change](Waiters::note_change) in any case.
     #[inline]
     pub(crate) fn note_access(&self) {
         let waiters = &self.waiters;
@@ -92,8 +93,9 @@ impl Runtime {
         }
     }
 
-    /// Lets the tests of a condition count as the current activity, but only after a crash, since that costs far more than a test.
-    /// Otherwise they count for the handler that has changed the node.
+    /// Wraps a condition so that the supervisor attributes its evaluation to the activity that is current now. This costs far
+    /// more than an evaluation, so it is done only after a recent crash. Otherwise an evaluation is attributed to the handler
+    /// that has changed the node.
     fn attribute(self: &Rc<Self>, condition: Condition) -> Condition {
         if !self.supervision.supervisor.as_deref().is_some_and(Supervisor::has_crashed_lately) {
             return condition;
@@ -143,7 +145,7 @@ impl Waiters {
         }
     }
 
-    /// Returns the ids that one round tests.
+    /// Begins a round of evaluating the waiters' conditions, and returns the range of waiter ids that it covers.
     pub(crate) fn begin_round(&self) -> Range<u64> {
         self.has_changed.set(false);
         self.delayed_test.set(None);

@@ -41,7 +41,7 @@ pub(super) fn to_batch(first_line: u64) -> String {
     format!("{PREFIX}{first_line}{SUFFIX}")
 }
 
-/// Returns `None` for any other batch.
+/// Parses the batch of a checkpoint, and returns its `first_line`. Returns `None` if the batch is not a checkpoint.
 pub(super) fn first_line_of(batch: &str) -> Option<u64> {
     batch.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.parse().ok()
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::{Batch, Record, Snapshot};
 
-/// The records of a snapshot in numbered batches. It keeps only where each batch begins, so they can be read in any order.
+/// The records of a snapshot, split into numbered batches (chunks). Only the start of each chunk is kept, so chunks can be read
+/// in any order.
 #[derive(Debug)]
 pub struct Chunks {
     data: Snapshot,
@@ -55,12 +56,12 @@ impl Chunks {
         self.starts.len()
     }
 
-    /// Makes a chunk that was found.
+    /// Builds the chunk with this number, or returns `None` if it has not been located yet.
     pub fn get(&self, number: usize) -> Option<Batch> {
         Some(self.read(self.starts.get(number)?).0)
     }
 
-    /// Returns all chunks. Whatever a chunk has is freed with that chunk.
+    /// Returns all chunks in order. The data of each chunk is freed when that chunk is dropped.
     pub fn into_batches(self) -> impl Iterator<Item = Batch> {
         self.data.batches_of(self.bytes)
     }

@@ -47,7 +47,7 @@ pub(super) struct Backlog {
     later_batches: VecDeque<String>,
     /// The first line of the old file whose data is not in the snapshot.
     first_line: u64,
-    /// The line of the old file up to which the later batches have the data.
+    /// The first line of the old file that neither the snapshot nor the queued later batches cover.
     next_line: u64,
 }
 
@@ -133,7 +133,7 @@ impl<F: DataFile> Compaction<F> {
         self.backlog.is_empty()
     }
 
-    /// Returns the batch that follows the rename, as a proof that the new name is durable.
+    /// Returns the checkpoint batch to append after the copy has been renamed. Its presence proves that the new name is durable.
     pub(super) fn last_checkpoint(&self) -> String {
         checkpoint::to_batch(self.backlog.first_line)
     }
@@ -144,7 +144,7 @@ impl<F: DataFile> Compaction<F> {
 }
 
 impl Backlog {
-    /// `snapshot` has the data of the old file's lines before `first_line`.
+    /// Creates the backlog of a compaction. `snapshot` has the data of the old file's lines before `first_line`.
     pub(super) fn new(snapshot: &Snapshot, first_line: u64, step_bytes: usize) -> Self {
         let batches: Box<dyn Iterator<Item = Batch> + Send + Sync> =
             Box::new(snapshot.batches_of(step_bytes));

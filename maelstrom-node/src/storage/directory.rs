@@ -63,7 +63,8 @@ pub(crate) trait DataFile: Sized {
     /// Makes the writes since the last sync durable. Those before a sync that has failed may never be.
     fn sync(&mut self) -> io::Result<()>;
 
-    /// Closes a file of this length that has lost its name, without waiting until its space is free. Returns the thread that waits.
+    /// Closes a file that has been removed or replaced, without waiting until its space is freed. Returns the thread that does
+    /// the waiting, if one was started.
     fn close_removed(self, _length: u64) -> Option<JoinHandle<()>> {
         None
     }
@@ -126,7 +127,7 @@ pub(super) fn read_file(path: &Path) -> io::Result<Option<BufReader<File>>> {
     }
 }
 
-/// Returns whether a node is known to run on a directory. A medium without locks has none.
+/// Returns whether a running node holds the lock on a directory. Returns false on a file system that does not support locks.
 pub(super) fn is_locked(directory: &Path) -> bool {
     let path = if cfg!(windows) { &directory.join(LOCK_FILE) } else { directory };
     let is_held = |lock: File| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
@@ -144,8 +145,8 @@ fn create(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Returns whether an error shows that a directory is not one in which a node creates others, such as another
-/// user's.
+/// Returns whether an error shows that this process may not create directories there: the directory is read-only, or permission
+/// is denied, as in another user's directory.
 fn is_closed_to_us(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem)
 }

@@ -25,7 +25,7 @@ pub(super) struct ErasureCheck {
     schema: Schema,
     /// The key of its record in [`DEFAULTS`].
     defaults_key: String,
-    /// That record when it was last read, and its content. An undo may change the record.
+    /// The record of declared defaults as it was last read, and its decoded content. An undo may change the record.
     defaults: (Option<Json>, Defaults),
 }
 
@@ -50,7 +50,8 @@ impl ErasureCheck {
         Self { root, schema: Schema::new(round_trip), defaults_key, defaults: Default::default() }
     }
 
-    /// Returns up to `limit` kinds of unknown data in a stored text, which this program writes as `own`.
+    /// Returns up to `limit` distinct paths of unknown data in the stored text `given`. `own` is the text that this program
+    /// writes for the same value.
     pub(super) fn unknown(
         &mut self,
         storage: Storage<'_>,
@@ -158,7 +159,7 @@ impl Unwritable {
     }
 }
 
-/// Writes a sentence without its subject.
+/// Formats the problem as a sentence without its subject: "can't change 2 entries of …".
 impl fmt::Display for Unwritable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { field, entries, unknown, is_gossiped } = self;

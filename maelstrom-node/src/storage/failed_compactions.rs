@@ -19,7 +19,7 @@ pub(super) struct FailedCompactions {
 }
 
 impl FailedCompactions {
-    /// Adds a failure. Returns a warning, unless there was one in the same pause.
+    /// Records a failed compaction. Returns a warning to log, unless one was already returned during the current backoff pause.
     pub(super) fn add(
         failures: &mut Option<Self>,
         error: Error,

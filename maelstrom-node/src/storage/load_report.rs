@@ -14,7 +14,8 @@ pub(super) const MAX_UNREAD_PATHS: usize = 1024;
 pub(crate) struct LoadReport {
     /// The fields that the start has reached, in its order.
     pub(crate) fields: Vec<LoadedField>,
-    /// The record of the last field that is being decoded or indexed. If the start fails meanwhile, that record is the reason.
+    /// The storage key of the record that is being decoded or indexed, in the last of `fields`. If the start fails meanwhile,
+    /// that record is the cause.
     pub(crate) place: Option<Arc<str>>,
     /// Why that record is unreadable, without its location. A panic leaves none.
     pub(crate) cause: Option<Error>,
@@ -24,7 +25,8 @@ pub(crate) struct LoadedField {
     pub(crate) part: String,
     pub(crate) name: &'static str,
     pub(crate) is_map: bool,
-    /// The place of each key that this program spells differently, and its own place. That is empty if it can't write the key.
+    /// The map keys that this program serializes differently, each as its stored key and the storage key that this program would
+    /// use. The latter is empty if the program can't serialize the key.
     pub(crate) spellings: Vec<(Arc<str>, Arc<str>)>,
     /// The JSON fields in the records that this program does not read, by their paths.
     pub(crate) unread: BTreeMap<String, UnreadPath>,
@@ -78,7 +80,8 @@ impl LoadReport {
     }
 }
 
-/// Returns the path with another last name, if the two differ only as `zipCode`, `zip_code` and `ZIP code` do.
+/// Returns `path` with its last segment replaced by `name`, if the two differ only in case and separators, as `zipCode`,
+/// `zip_code` and `ZIP code` do.
 fn meant_path(path: &str, name: &str) -> Option<String> {
     let folded = |name: &str| -> String {
         name.chars()

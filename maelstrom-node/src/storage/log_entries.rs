@@ -62,7 +62,7 @@ impl LogEntries {
         self.vacant = first;
     }
 
-    /// Moves the entries to the front only when they are fewer than those removed since the last move.
+    /// Frees the vacant slots by moving the entries to the front, but only when there are more vacant slots than entries.
     fn reclaim_slots(&mut self) {
         if self.vacant > self.len() {
             self.slots.drain(..self.vacant);

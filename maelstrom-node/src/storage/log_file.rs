@@ -22,12 +22,13 @@ pub(super) struct LogFile<F> {
 }
 
 impl<F: DataFile> LogFile<F> {
-    /// Takes a file that ends with its last line.
+    /// Wraps a file that ends with its last line, and so has no unused space.
     pub(super) fn new(file: F, length: u64, lines: u64) -> Self {
         Self { file, length, lines, unused: 0, next_growth: 0 }
     }
 
-    /// Takes the file of an earlier process. It writes the last line again, if that is a batch, cuts off what follows, and syncs.
+    /// Recovers the file that an earlier process has left: writes the last line again if that is a batch, truncates what follows,
+    /// and syncs.
     pub(super) fn recover(mut file: F, contents: &Contents, last_line: Option<&[u8]>) -> io::Result<Self> {
         let write_again = |file: &mut F| match last_line {
             Some(line) => file.write_at(contents.end - line.len() as u64, line),
@@ -54,7 +55,7 @@ impl<F: DataFile> LogFile<F> {
         Ok(Self::new(file, contents.end, contents.lines))
     }
 
-    /// Takes the text of a batch. After an error, the next line goes to the same place.
+    /// Appends a line with the text of a batch. After an error, the next line is written at the same offset.
     pub(super) fn append(&mut self, batch: &str) -> io::Result<()> {
         assert!(!batch.contains('\n'), "a batch is one line");
 

@@ -193,7 +193,8 @@ impl<'c, K: Key, V> Map<'c, K, V> {
         self.storage.read(&value, format_args!("{entry}"))
     }
 
-    /// Gives a new key its place. The index gets the key as it is read from there, so that a restart changes nothing.
+    /// Adds a new key to the index, and returns its storage key. The index gets the key as it is deserialized from the storage
+    /// key, so that a restart changes nothing.
     fn add_key<Q>(&self, index: &mut Index<K>, key: &Q) -> Result<Arc<str>>
     where
         K: Borrow<Q>,

@@ -54,10 +54,10 @@ pub(super) const ERASED_LEN: usize = CHECKSUM_LEN + 1;
 
 const INVALID_LINE: &str = "invalid checksum or length";
 
-/// More than the length of the checksum, the number and the length of a line.
+/// An upper bound on the size of a line's prefix: its checksum, its number and its length.
 pub(super) const MAX_PREFIX_LEN: usize = 64;
 
-/// More than the length of a header, whose node has at most 4 KiB before it is escaped.
+/// An upper bound on the length of a header. The node's name in it has at most 4 KiB before it is escaped.
 const MAX_HEADER_LEN: usize = 64 << 10;
 
 /// The interval, in bytes read, at which the reader checks that there is enough memory for the data.
@@ -128,12 +128,13 @@ pub(super) enum Unreadable {
 /// The suggested remedy for a corrupt file.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Remedy {
-    /// The damage precedes the seal, so the lines before it are no state that the node has ever had.
+    /// Restore a backup. The damage precedes the seal, so the lines before it don't form a state that the node has ever had.
     OnlyBackup,
     /// The file opens after a cut at the damage, without the later writes. The manual has the conditions, so the error gives no command.
     Cut,
-    /// Like [`Cut`](Self::Cut), but it may be no damage: if a program truncates the file before it has erased an incomplete line's
-    /// beginning, a power loss leaves zeros there. A zeroed block in an acknowledged line looks the same, so the file can't be opened.
+    /// Like [`Cut`](Self::Cut), but the file may not be damaged: if a program truncates the file before it has erased an
+    /// incomplete line's beginning, a power loss leaves zeros there. A zeroed block in an acknowledged line looks the same, so
+    /// the file can't be opened.
     CutOrRepeatStart,
 }
 
@@ -285,8 +286,8 @@ fn damage<T>(offset: u64, reason: &str, remedy: Remedy) -> Result<T, Unreadable>
     Err(Unreadable::Damaged { offset, reason: reason.to_owned(), remedy })
 }
 
-/// Replaces `line` by the next line, with its newline. Skips what is beyond the length that it states. Returns false at the
-/// end of the file.
+/// Reads the next line into `line`, with its newline. Skips any bytes beyond the length that the line states. Returns false at
+/// the end of the file.
 fn next_line(file: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
     extend_line(file, line, MAX_PREFIX_LEN)?;

@@ -92,7 +92,8 @@ pub(crate) struct WriteTimes {
 enum State<F> {
     /// There is no file, and the directory itself may not be durable.
     Missing,
-    /// The data is durable, but the file has to be copied: its name is in doubt, or its version is old.
+    /// The data is durable, but the file has to be copied before the next write: its name may not be durable, or its version is
+    /// old.
     NeedsCopy(Lines),
     Durable(LogFile<F>),
     /// An operation has failed. Only opening the log again finds out what is left.
@@ -259,7 +260,7 @@ impl<D: Directory> WriteAheadLog<D> {
         self.path(FILE)
     }
 
-    /// Repeats the last change to the content of the existing file, and syncs it.
+    /// Opens the existing file for writing, repeats the last change to its content, and syncs it.
     fn reopen(&self, contents: &Contents) -> io::Result<State<D::File>> {
         let file = self.directory.open(FILE)?;
         let last_line = contents.last_batch.map(|start| self.read_line(start..contents.end)).transpose()?;
@@ -298,8 +299,8 @@ impl<D: Directory> WriteAheadLog<D> {
         Ok(file.take(bytes.end - bytes.start))
     }
 
-    /// Returns the only kind of file that is appended to: one whose content and name are durable. The log counts as
-    /// failed until it is put back.
+    /// Takes the file to append to, after creating or copying it if necessary, so that both its content and its name are durable.
+    /// The log counts as failed until the file is put back.
     fn take_durable_file(&mut self, node: &str) -> Result<LogFile<D::File>> {
         match mem::replace(&mut self.state, State::Failed) {
             State::Durable(file) => Ok(file),

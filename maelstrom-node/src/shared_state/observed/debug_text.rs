@@ -6,7 +6,7 @@ use super::stable_hasher::StableHasher;
 
 /// The markers that `Debug` writes where it omits something.
 const OMISSIONS: [&str; 6] = [".. }", "..)", "<locked>", "<borrowed>", "(Weak)", "Mutex { is_locked"];
-/// The end of a lock of `std`, which does show its data.
+/// The end of the `Debug` text of a `std` lock. It looks like an omission, although the lock does show its data.
 const END_OF_STD_LOCK: &str = "poisoned: false, .. }";
 
 /// Whether a `Debug` text indicates that it omits something.
@@ -20,7 +20,7 @@ pub(crate) fn hash_text(text: &str, hasher: &mut StableHasher) {
     while hash_item(&mut rest, hasher).is_some() {}
 }
 
-/// Hashes up to the next comma or closing bracket that is not nested, and returns that.
+/// Hashes the text up to the next comma or closing bracket that is not nested, and returns that character.
 fn hash_item(rest: &mut Chars<'_>, hasher: &mut StableHasher) -> Option<char> {
     loop {
         let text = rest.as_str();

@@ -14,7 +14,8 @@ use super::{
 pub struct EventField(Option<u64>);
 
 impl EventField {
-    /// `write` returns whether the field implements `Hash`.
+    /// Hashes a field of an event, together with its `Debug` text if it has one. `write` feeds the field to the hasher, and
+    /// returns whether the field implements `Hash`.
     pub fn new(write: &dyn Fn(&mut dyn Hasher) -> bool, debug: Option<&dyn fmt::Debug>) -> Self {
         let mut hasher = StableHasher::default();
         if !write(&mut hasher) {
@@ -38,7 +39,8 @@ impl fmt::Debug for EventField {
     }
 }
 
-/// Returns a hash of an event and its fields. `origin` is the name that its step had when it made the event.
+/// Returns a hash of an event and its fields. `origin` is the hash that the creating step had when it made the event. It is
+/// included only if the event's `Debug` text omits something.
 pub(crate) fn hash_event(event: &dyn fmt::Debug, origin: u64) -> u64 {
     let text = format!("{event:-?}");
     hash(&(&text, has_omission(&text).then_some(origin)))

@@ -24,7 +24,7 @@ pub struct RunEvidence {
     pub evidence: RefCell<Evidence>,
 }
 
-/// How much time the requests of a run have had after its last call.
+/// How much time the pending requests of a run were given to finish, after the run's last call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     /// A few seconds.
@@ -38,7 +38,8 @@ pub enum Ending {
 pub struct Evidence {
     /// Whether any durable field has had another value than its first one.
     pub has_changed_fields: bool,
-    /// By the type of a message or the method of an event. Each fact has the text of its first error, if any.
+    /// The facts that were observed, by the type of a message or the method of an event. Each fact maps to the text of its first
+    /// error, if any.
     pub facts: BTreeMap<(String, Fact), String>,
 }
 
@@ -100,7 +101,7 @@ impl Collector {
         }
     }
 
-    /// Notes how a handler has ended. An error `is_seen` if it becomes a reply.
+    /// Records the result of a handler. `is_seen` says whether an error is sent as a reply.
     pub(crate) fn note_result(&self, handler: &str, result: &Result<(), Error>, is_seen: bool) {
         let Err(error) = result else { return self.note(handler, Fact::Succeeded) };
 
@@ -112,7 +113,8 @@ impl Collector {
         }
     }
 
-    /// Notes how an event has ended that nothing tries again.
+    /// Records the result of an event that is not retried. An error counts as `Lost`, unless it is a timeout or
+    /// `temporarily-unavailable`.
     pub(crate) fn note_last_attempt(&self, event: &str, result: &Result<(), Error>) {
         if let Err(error) = result
             && !matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)

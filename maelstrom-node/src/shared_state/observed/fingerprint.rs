@@ -33,7 +33,7 @@ pub(crate) struct Fingerprints {
     created: Cell<u64>,
     /// The number of deferred replies that were created in the current step.
     replies: Cell<u64>,
-    /// The names of pending tasks, and of the results that ended ones have left.
+    /// The hashes that identify pending tasks, and the results that finished tasks have left, by id.
     tasks: RefCell<BTreeMap<u64, u64>>,
     next_task: Cell<u64>,
     /// The ids of requests to which a reply can still arrive.
@@ -77,15 +77,16 @@ impl Fingerprints {
         self.step.get() == self.first_name.get() && self.created.get() == 0
     }
 
-    /// Adds something that the node has learnt to the name of an observed step, and so to those of the tasks
-    /// that run in it. The name begins with its input, its state and its storage.
+    /// Mixes a value that the node has read into the name (the running hash) of an observed step, and so into the names of the
+    /// tasks that run in it. That hash starts from the step's input, the node's state and its storage.
     pub(crate) fn mix(&self, learnt: impl Hash) {
         if self.observation.is_active() {
             self.step.set(hash(&(self.step.get(), learnt)));
         }
     }
 
-    /// Returns the word of `bits` bits that the node draws, given that of its generator.
+    /// Returns the random word of `bits` bits that the node gets in place of its generator's `word`, and mixes it into the step's
+    /// hash.
     pub(crate) fn draw(&self, word: u64, bits: u32) -> u64 {
         let word = self.observation.draw(word, bits);
         self.mix(word);
@@ -127,12 +128,14 @@ impl Fingerprints {
         }
     }
 
-    /// Returns what the node draws with an input. It never draws the same ULID twice.
+    /// Returns the random generator for handling an input. Its seed includes the number of ULIDs so far, so the node never draws
+    /// the same ULID twice.
     pub(crate) fn rng_for(&self, input: impl Hash) -> ChaCha8Rng {
         ChaCha8Rng::seed_from_u64(hash(&(self.seed, self.ulids.get(), input)))
     }
 
-    /// Returns a hash of a node's state. Of times that the node has read, only their order counts, and how long ago they were.
+    /// Returns a hash of the `Debug` text of a node's state. Times that the node has read from its clock are hashed only by their
+    /// order and their age.
     pub(crate) fn hash_state(&self, state: &str, now: Duration) -> u64 {
         let times = self.times.borrow();
         let mut read = Vec::new();
@@ -174,13 +177,15 @@ impl Fingerprints {
         }
     }
 
-    /// Counts a new ULID, and returns the time in it. That follows from its number, since the clocks of equal states can differ.
+    /// Counts a new ULID, and returns its timestamp. The timestamp is derived from the count, since the clocks of equal states
+    /// can differ.
     pub(crate) fn ulid_drawn(&self) -> Duration {
         self.ulids.set(self.ulids.get() + 1);
         Duration::from_millis(self.ulids.get())
     }
 
-    /// Names a value that is made now, by the step so far and the place where it is kept.
+    /// Registers a new value that no `Debug` text shows, so that it counts towards the fingerprint. The value is identified by
+    /// the step's hash so far, and by the `place` where it is kept.
     pub(crate) fn keep(self: &Rc<Self>, place: u64) -> KeptValue {
         let id = self.next_task.replace(self.next_task.get() + 1);
         let name = hash(&(place, self.step.get()));
@@ -194,7 +199,7 @@ impl Fingerprints {
         hash(&("reply", self.replies.replace(self.replies.get() + 1), self.step.get()))
     }
 
-    /// Wraps a new task, so that it is named by the steps in which it is polled.
+    /// Wraps a new task so that it counts towards the fingerprint, with a hash of the steps in which it is polled.
     pub(crate) fn observe(self: &Rc<Self>, mut task: BoxFuture) -> BoxFuture {
         let id = self.next_task.replace(self.next_task.get() + 1);
         // Tasks of one step differ by their number.

@@ -76,7 +76,8 @@ pub enum Circumstance {
 pub struct DeclaredHandler {
     /// The field of its part: `outer/inner` for a part of a part, and empty for the node itself.
     pub part: String,
-    /// `None` stands for all handlers of a node or a part that does not declare them, since it is written by hand.
+    /// The name of the handler's method. `None` stands for all handlers of a node or a part that is written by hand, and so does
+    /// not declare them.
     pub method: Option<Cow<'static, str>>,
 }
 

@@ -17,7 +17,7 @@ pub enum Notice {
     /// A write or a start was refused to protect what another version has stored on purpose: the value of a new field, or data that
     /// it has moved or split into entries.
     NewerData,
-    /// Waiters were tested at once, where an engine without fingerprints would have delayed their test.
+    /// The conditions of waiting tasks were evaluated at once, where an engine without fingerprints would have delayed that.
     UndelayedTest,
     /// Timers that make up for a jump of time have been slowed down.
     PacedTimers,

@@ -69,10 +69,10 @@ impl Observation {
         self.outcome.set(None);
     }
 
-    /// Returns the word that the node gets in place of one of `bits` bits from its generator.
+    /// Returns the random word that the node gets in place of `word`, which has `bits` bits and comes from its generator.
     ///
-    /// The first words of a step's outcomes are spread evenly, in their high and in their low bits. So two
-    /// outcomes are both sides of a coin, and 2ⁿ outcomes all values of a range of up to 2ⁿ.
+    /// The first word of a step is spread evenly over the step's outcomes, in both its high and its low bits. So two outcomes
+    /// cover both results of a coin toss, and 2ⁿ outcomes cover all values of a range of up to 2ⁿ values.
     pub(crate) fn draw(&self, word: u64, bits: u32) -> u64 {
         self.uses.set(StepUses { rng: true, ..self.uses.get() });
         if !self.is_active() || self.is_step_counted.replace(true) {
@@ -92,14 +92,14 @@ impl Observation {
         Ulid::from_parts(millis, u128::from(word) << FURTHER_BITS ^ u128::from(word))
     }
 
-    /// Returns the step's outcome of a random word.
+    /// Returns `bits` bits of a random word, varied in both the high and the low bits by the step's outcome.
     fn spread(&self, word: u64, bits: u32) -> u64 {
         let outcome = u64::from(self.outcome.get().unwrap_or_default());
         (word ^ outcome.reverse_bits()) >> (u64::BITS - bits) ^ outcome
     }
 
-    /// Moves a deadline behind those of earlier steps for the same time. The clock stands still between
-    /// steps, but a real one would not, and a message could arrive between these timers.
+    /// Returns a deadline, moved to just after any deadlines that earlier steps have set for the same time. The model checker's
+    /// clock stands still between steps, but a real clock would not, so a message could arrive between these timers.
     pub(crate) fn separate(&self, deadline: Duration) -> Duration {
         let same_time = deadline.saturating_sub(TIMER_SPACING)..deadline.saturating_add(SAME_TIME);
         let earlier = self.earlier_deadlines.borrow();
@@ -108,7 +108,7 @@ impl Observation {
         last.map_or(deadline, |last| last.saturating_add(TIMER_SPACING))
     }
 
-    /// Notes that a timer was cancelled. One that replaces it then has the same time, and the same fingerprint.
+    /// Forgets the deadline of a cancelled timer. A timer that replaces it then gets the same deadline, and the same fingerprint.
     pub(crate) fn cancel(&self, deadline: Duration) {
         let mut earlier = self.earlier_deadlines.borrow_mut();
         if let Some(position) = earlier.iter().position(|earlier| *earlier == deadline) {

@@ -25,7 +25,8 @@ fn random_batch(random: &mut ChaCha8Rng, number: u64, keys: u32) -> Batch {
     format!(r#"[{write},["append",{number}],["drop_prefix",{}]]"#, number.saturating_sub(4)).parse().unwrap()
 }
 
-/// Writes until the first error. Returns the data that a restart may find, and the number of writes that a compaction has met.
+/// Writes random batches until the first error. Returns the two snapshots that a restart may find, and the number of writes that
+/// were made during a compaction.
 fn write(process: &Process, seed: u64) -> ([Snapshot; 2], usize) {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
     let [mut acknowledged, mut attempted] = [Snapshot::default(), Snapshot::default()];
@@ -77,7 +78,7 @@ fn check_restarts(seed: u64, fault: (usize, Fault)) {
     }
 }
 
-/// A torn write is what a full disk leaves.
+/// The faults include torn writes, which is what a full disk leaves behind.
 #[test]
 fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
     for seed in 0..6 {
@@ -92,7 +93,8 @@ fn no_kill_error_or_power_loss_at_any_step_loses_a_write() {
     }
 }
 
-/// Returns the data that the next run may find, and whether this run has resumed a compaction.
+/// Opens the log and stores up to two batches. Returns the snapshots that the next run may find, and whether this run has resumed
+/// a compaction.
 fn run_briefly(process: &Process, allowed: &[Snapshot], seed: u64) -> (Vec<Snapshot>, bool) {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
     let limits = Limits { min_file_bytes: 0, step_bytes: 20, growth: TINY_GROWTH, ..APPENDING };

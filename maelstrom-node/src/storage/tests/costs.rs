@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use super::{Batch, FILE, FakeDirectory, Json, Record, Snapshot, Stored};
 use crate::storage::chunks::Chunks;
 
-/// Some repeat, some need escapes, and some border on the places of typed maps.
+/// The pattern for generated keys. Some keys repeat, some need escapes, and some sort next to the storage keys of typed maps.
 const KEYS: &str = r#"[ab]|\$map/[!"\#]?a?|[\x00-\x22\\\x7fя]{0,3}"#;
 
 fn any_record() -> impl Strategy<Value = Record> {

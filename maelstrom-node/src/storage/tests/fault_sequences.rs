@@ -14,7 +14,8 @@ use super::{
 /// The number of batches that a process tries to store. With a kill it stores fewer.
 const BATCHES_PER_PROCESS: usize = 2;
 
-/// The short batches get unused space, and the long ones are appended or reach beyond it.
+/// Preallocation settings under which short batches are written into unused space, while long ones are appended or extend beyond
+/// it.
 const GROWTH: Growth = Growth { step_bytes: 40, max_batch_bytes: 30 };
 const LIMITS: Limits = Limits { min_file_bytes: 0, growth: GROWTH, ..Limits::USUAL };
 
@@ -23,7 +24,8 @@ const OLD_BATCH: &str = r#"[["put","key","old"]]"#;
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// A process opens the log and stores batches, with a fault in the operation of this number.
+    /// A process opens the log and stores batches. The pair, if any, is the number of an operation and the fault to inject into
+    /// it.
     Process(Option<(usize, Fault)>),
     PowerLoss(Survivors),
 }
@@ -62,7 +64,8 @@ impl World {
         Self::with_log("maelstrom storage 1\n", &[OLD_BATCH, SEAL, OLD_BATCH])
     }
 
-    /// Returns the next process without a fault, and with each one that it can have.
+    /// Returns the events for all possible runs of the next process: one without a fault, and one for each fault in each of its
+    /// operations.
     fn next_processes(&self) -> Vec<Event> {
         let process = Process::new(self.disk.clone(), None);
         // An error shows when the event happens.
@@ -122,7 +125,7 @@ impl World {
         Ok(())
     }
 
-    /// Returns a unique batch. Long and short ones take turns, so that either can replace the rest of the other.
+    /// Returns a unique batch. Long and short batches alternate, so that either kind can overwrite the remains of the other.
     fn batch(&self, number: usize) -> Batch {
         let padding =
             if (self.processes + number).is_multiple_of(2) { "-".repeat(20) } else { String::new() };
@@ -134,7 +137,7 @@ fn text_of(snapshot: &Snapshot) -> String {
     snapshot.to_batch().to_string()
 }
 
-/// Worlds, each with the first sequence that has led to it.
+/// The distinct states that the search has reached, each with the first sequence of events that has led to it.
 #[derive(Default)]
 struct Frontier {
     seen: HashSet<World>,

@@ -80,7 +80,7 @@ pub(super) struct Process(Rc<RefCell<ProcessState>>);
 struct ProcessState {
     disk: Disk,
     operations: Vec<Operation>,
-    /// With the number of its operation.
+    /// The fault to inject, with the number of the operation in which it happens.
     fault: Option<(usize, Fault)>,
 }
 
@@ -92,7 +92,7 @@ pub(super) struct OpenFile {
 impl Survivors {
     const ALL: Self = Self::from_bits(0b1_1111);
 
-    /// Returns all combinations.
+    /// Returns every combination of the parts of the dirty state that may survive.
     pub(super) fn each() -> impl Iterator<Item = Self> {
         (0..=0b1_1111).map(Self::from_bits)
     }
@@ -109,7 +109,7 @@ impl Survivors {
 }
 
 impl Operation {
-    /// Returns all that can go wrong in it.
+    /// Returns all faults that can happen in this operation.
     pub(super) fn faults(self) -> Vec<Fault> {
         let failed_syncs = |is_distinct: fn(&Survivors) -> bool| {
             Survivors::each().filter(is_distinct).map(Fault::FailedSync).collect()
@@ -277,7 +277,7 @@ impl Process {
     }
 }
 
-/// Returns what a sync stores.
+/// Returns which dirty state a sync makes durable under this fault.
 fn survivors_of(fault: Option<Fault>) -> Survivors {
     match fault {
         Some(Fault::FailedSync(survivors)) => survivors,
@@ -337,7 +337,8 @@ impl Directory for Process {
         self.perform(Operation::SyncNames, |disk, fault| disk.sync_names(survivors_of(fault)))
     }
 
-    /// Unlike the other syncs, it can be repeated: a node could not create a directory of its user a second time.
+    /// Makes the creation of the directory durable. Unlike the other syncs, this one is modelled as safe to repeat: a node could
+    /// not create its user's directory a second time.
     fn sync_ancestors(&self) -> io::Result<()> {
         self.perform(Operation::Other, |disk, _| disk.is_directory_stored = true)
     }

@@ -27,7 +27,7 @@ struct Crashing {
     sector_bytes: usize,
     synced: Vec<u8>,
     cached: Vec<u8>,
-    /// A write beyond it stores what fits, and fails.
+    /// The maximum length of the file. A write beyond it stores what fits, and fails.
     capacity: usize,
     crashes: Rc<RefCell<Crashes>>,
 }
@@ -171,8 +171,8 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
     assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
 }
 
-/// Checks what a power loss leaves of a start, which follows a kill or a power loss. Returns the number of these images, and of the
-/// ones that only a start that truncates first opens.
+/// Runs `recover` on files that a kill or a power loss has left, and checks each disk image that a power loss during that
+/// recovery can leave. Returns the number of these images, and the number that only a start that truncates first opens.
 fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (usize, usize) {
     let (mut checked, mut refused) = (0, 0);
 
@@ -241,7 +241,7 @@ fn a_second_crash_during_the_start_leaves_no_damage() {
     assert_eq!(refused, 0);
 }
 
-/// The steps are those of a start that erases only the number of an incomplete line, and only before unused space.
+/// Simulates a start that erases only the number of an incomplete line, and only if unused space follows that line.
 #[test]
 fn a_second_crash_during_a_start_that_truncates_first_opens_or_names_a_remedy_that_loses_nothing() {
     let (checked, refused) = check_starts(|mut file, contents, last_line| {
@@ -263,7 +263,7 @@ fn a_second_crash_during_a_start_that_truncates_first_opens_or_names_a_remedy_th
     assert!(checked > 10_000 && (1..checked / 10).contains(&refused), "{refused} of {checked}");
 }
 
-/// A reader without unused space knows no filler, so takes it for any other byte that no line has.
+/// Simulates a reader that does not know unused space. It treats the filler like any other byte that can't occur in a line.
 #[test]
 fn the_rule_of_files_without_unused_space_accepts_what_a_kill_leaves() {
     let mut within_space = 0;

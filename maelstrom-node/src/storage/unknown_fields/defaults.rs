@@ -34,7 +34,7 @@ pub struct Defaults {
 pub struct Declaration {
     /// The steps from the outermost value to the field.
     path: Vec<Step>,
-    /// `null` also stands for a required field.
+    /// The default value as JSON. `null` also stands for a required field.
     value: Box<str>,
 }
 
@@ -45,7 +45,7 @@ serde_for_struct!(Declaration { path, value });
 pub(super) enum Step {
     /// Into a field of a struct.
     Key(Box<str>),
-    /// No step, but the condition that the object has a tag with this key and value.
+    /// A condition rather than a step: the object must have a tag with this key and value.
     Tag(Box<str>, Box<str>),
     /// Into any element of an array, or any value of a map.
     Any,
@@ -73,7 +73,7 @@ impl<'de> Deserialize<'de> for Step {
     }
 }
 
-/// The declaration of a class of fields.
+/// The declared default that applies to a class of fields.
 pub(super) type FieldDefault = Rc<Declaration>;
 
 impl Defaults {
@@ -241,7 +241,8 @@ impl Learner<'_> {
         Ok(Rc::clone(self.classes[class].default.insert(declaration)))
     }
 
-    /// Returns the value that the type writes for a missing field. A random one is no default.
+    /// Returns the value that the type writes for a field that is missing from its input. A value that varies between attempts
+    /// does not count as a default.
     fn probe_default(&self, field: Node<'_>) -> Result<Option<Box<str>>, Undecided> {
         let sample = self.prober.sample(field)?;
         let Some(without) = sample.probe(Edit::Remove)? else { return Ok(None) };

@@ -68,7 +68,7 @@ pub(super) fn find<'t>(
 }
 
 impl Loss<'_> {
-    /// The path begins at the value with this offset.
+    /// Describes this loss as unknown data. Its path is relative to the value that begins at `offset`.
     pub(super) fn describe(&self, offset: usize) -> Unknown {
         let kind = match self.cause {
             Cause::Field => UnknownKind::Field { missing: self.missing_fields() },
@@ -90,7 +90,8 @@ impl<'t> Place<'t> {
         node
     }
 
-    /// Returns the place of an item, which is at `item` if that is known.
+    /// Returns where an item of this value is in the type's own text: at `item` if that is known, and otherwise somewhere within
+    /// this value.
     fn of_item(self, item: Option<Node<'t>>) -> Self {
         item.map_or(Self::Within(self.node()), Self::At)
     }
@@ -227,7 +228,8 @@ impl<'t> Finder<'_, 't> {
 }
 
 impl<'t> CountDifferences<'t> {
-    /// Returns whether the text around `own` has the name of a given value as often as the given text does.
+    /// Returns whether the name of `given` occurs at least as often in the type's own text as in the given text. `own` is any
+    /// value in the former.
     fn is_kept(
         &mut self,
         given: Node<'t>,
@@ -273,7 +275,8 @@ fn is_covered(given: Node<'_>, own: Node<'_>, may_lack: &dyn Fn(Node<'_>) -> boo
     }
 }
 
-/// Returns the field under which the type writes one that it has read through an alias, if only one can be meant.
+/// Returns the field of `own` that corresponds to a given field which the type has read through an alias. Returns `None` unless
+/// there is exactly one candidate.
 fn renamed<'t>(field: Node<'t>, given: Node<'t>, own: Node<'t>) -> Option<Node<'t>> {
     // A number or a `null` has nothing within it to compare.
     if matches!(field.kind(), Kind::Null | Kind::Other) {

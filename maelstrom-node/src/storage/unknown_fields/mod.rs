@@ -60,7 +60,8 @@ pub struct Comparison<'c> {
     pub given: &'c str,
     /// The result of its [`RoundTrip`].
     pub own: &'c str,
-    /// An unknown field that has its default, or `null` if it has no declared one, holds no data.
+    /// The defaults that the text's writer has declared. An unknown field holds no data if it has its default value, which is
+    /// `null` unless another is declared.
     pub defaults: &'c Defaults,
 }
 

@@ -12,7 +12,8 @@ use crate::base::wire::write_json;
 /// A string that no enum has as a variant.
 pub(super) const MARKER: &str = r#""?probe?""#;
 
-/// The limits of a sample. The next ones are tried if the type refuses the sample, as a tuple or a validated string does.
+/// The size limits for a sample, in the order in which they are tried. The next limits are tried if the type refuses the reduced
+/// sample, as a tuple or a validated string does.
 const LIMITS: [Limits; 8] = [
     Limits { elements: 4, fields: 48, shortens_strings: true },
     Limits { elements: 32, fields: 48, shortens_strings: true },
@@ -25,9 +26,10 @@ const LIMITS: [Limits; 8] = [
 ];
 /// The length of a shortened string. It is a multiple of 4, so that Base64 and hexadecimal texts stay valid.
 const SHORTENED_STRING_BYTES: usize = 256;
-/// The samples of a text up to this size keep their strings, since a shortened one may select another variant of an untagged enum.
+/// The maximum size of a text whose samples keep their strings whole. A shortened string may select another variant of an
+/// untagged enum.
 const MAX_UNSHORTENED_TEXT_BYTES: usize = 4096;
-/// The probes of one text may deserialize this many times its size, plus [`EXTRA_BYTES`].
+/// The budget for the probes of one text: together they may deserialize this many times its size, plus [`EXTRA_BYTES`].
 const BYTES_PER_BYTE: usize = 64;
 const EXTRA_BYTES: usize = 8 << 20;
 
@@ -87,7 +89,8 @@ pub fn round_trip<T: Serialize + DeserializeOwned>(text: &str) -> Result<String,
     String::from_utf8(written).map_err(|error| error.to_string())
 }
 
-/// A user's `Deserialize` may panic at a probe. That says nothing about the data, so it is not printed.
+/// Installs a panic hook that prints nothing during a probe. A user's `Deserialize` may panic on a probe's input, which says
+/// nothing about the data.
 pub(crate) fn hide_panics_of_probes() {
     let hook = panic::take_hook();
 
@@ -98,7 +101,8 @@ pub(crate) fn hide_panics_of_probes() {
     }));
 }
 
-/// Whether two texts are equal but for their order, which differs between two equal `HashSet`s.
+/// Whether two texts consist of the same bytes in any order. The order is ignored because it differs between two equal
+/// `HashSet`s.
 pub(crate) fn has_same_bytes(one: &str, other: &str) -> bool {
     let counts = |text: &str| {
         let mut counts = [0_usize; 256];

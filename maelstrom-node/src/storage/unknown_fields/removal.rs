@@ -14,7 +14,8 @@ use super::{
 #[derive(Default)]
 struct Paths<'t>(BTreeMap<(usize, &'t str), usize>);
 
-/// Returns the first loss whose holder is still in the `new` text, perhaps changed.
+/// Returns the first unknown data that writing `new` would erase: the object or string that holds it is still in the `new` text,
+/// perhaps changed.
 pub(super) fn first_erased<'l, 't>(
     losses: &'l [Loss<'t>],
     own: &'t Tree<'t>,
@@ -70,10 +71,11 @@ pub(super) fn first_erased<'l, 't>(
     })
 }
 
-/// Returns the index of a holder whose object may have been changed and moved. Each tree comes with the numbers of its paths.
+/// Returns the index of an object with unknown data that may have been changed and moved in the `new` text. Each tree comes with
+/// the numbers of its paths.
 ///
-/// The copy is a new object with the same keys. Either its path has more such objects than before, or it brings a field of the original there.
-/// Any other new object has been changed in its own place.
+/// A moved copy is a new object with the same keys as the original. Either its path has more such objects than before, or it
+/// brings a field of the original to that path. Any other new object has been changed without being moved.
 fn first_moved<'t>(
     losses: &[Loss<'t>],
     (own, own_paths): (&'t Tree<'t>, &[usize]),
@@ -118,7 +120,7 @@ fn first_moved<'t>(
     })
 }
 
-/// Returns the index of the holder for each value of `own` that may have had unknown data.
+/// For each value of `own` that may have had unknown data, returns the index of the object or string that holds that data.
 fn originals(losses: &[Loss<'_>], own: &Tree<'_>) -> Vec<Option<usize>> {
     let mut originals = vec![None; own.nodes().count()];
 

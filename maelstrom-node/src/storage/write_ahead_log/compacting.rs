@@ -41,7 +41,7 @@ impl<D: Directory> WriteAheadLog<D> {
         Some(&self.failures.as_ref()?.last_error)
     }
 
-    /// Returns a message for the node's log, once.
+    /// Takes the pending warning about a failed compaction, for the node's log.
     pub(crate) fn take_warning(&mut self) -> Option<String> {
         self.warning.take()
     }
@@ -87,7 +87,7 @@ impl<D: Directory> WriteAheadLog<D> {
         Checkpoint::find_last(self.directory.read(NEW_FILE).ok()??).ok()?
     }
 
-    /// Returns `None` if that copy is of no use.
+    /// Resumes the compaction whose copy an earlier process has left. Returns `None` if that copy can't be used.
     pub(super) fn resume(
         &self,
         node: &str,
@@ -131,7 +131,8 @@ impl<D: Directory> WriteAheadLog<D> {
         }
     }
 
-    /// Returns the file to append to: the old one, or the copy in its place.
+    /// Takes one step of the compaction. Returns the file to append to: the old file, or the copy if it is complete and has
+    /// replaced the old file.
     fn step(&mut self, old: LogFile<D::File>) -> Result<LogFile<D::File>> {
         match self.write_copy(&old) {
             Ok(true) => return self.replace_by_copy(old),
@@ -141,7 +142,7 @@ impl<D: Directory> WriteAheadLog<D> {
         Ok(old)
     }
 
-    /// Returns whether the copy is complete, sealed and synced.
+    /// Writes the next lines of the compaction's copy. Returns whether the copy is then complete, sealed and synced.
     fn write_copy(&mut self, old: &LogFile<D::File>) -> io::Result<bool> {
         let compaction = self.compaction.as_mut().expect("only a compaction has steps");
 

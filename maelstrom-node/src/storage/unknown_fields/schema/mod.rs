@@ -21,7 +21,8 @@ use super::{
 const MAX_CLASSES: usize = 1 << 14;
 /// An object with more distinct keys is treated as a map, even if it refuses duplicate keys.
 const MAX_FIELDS: usize = 512;
-/// If a field has had the same role in this many shapes, it has that role in all.
+/// The number of object shapes (sets of keys) in which a field must have had the same role before that role is assumed for all
+/// shapes.
 const MAX_AGREEING_SHAPES: usize = 64;
 /// The longest tuple that serde supports.
 const MAX_TUPLE_LEN: usize = 16;
@@ -45,7 +46,7 @@ pub(super) type ClassId = usize;
 
 #[derive(Default)]
 pub(super) struct Class {
-    /// The class around it, and the step from there. The root has none.
+    /// The enclosing class, and the step that leads from it to this class. `None` for the root.
     pub(super) origin: Option<(ClassId, Step)>,
     /// The classes of an object's fields by their keys, or of a tuple's elements by their positions.
     fields: BTreeMap<Box<str>, ClassId>,
@@ -242,7 +243,8 @@ impl Learner<'_> {
         Ok(is_written)
     }
 
-    /// A derived struct refuses a duplicate of each field that it knows, also under an alias. Maps and unknown fields allow duplicates.
+    /// Finds out how the type reads a key, by duplicating it in a sample. A derived struct refuses a duplicate of each field that
+    /// it knows, also under an alias. Maps and unknown fields allow duplicates.
     fn probe_role(&self, field: Node<'_>) -> Result<Role, Undecided> {
         let sample = self.prober.sample(field)?;
 

@@ -119,7 +119,8 @@ impl Learner<'_> {
     }
 }
 
-/// Rules out dates, ids and prose, whose types may refuse a misspelt text as a tag does.
+/// Whether a string looks as if it could name a variant. This rules out dates, ids and prose, whose types may refuse a misspelt
+/// text as a tag does.
 fn may_be_variant(string: &str) -> bool {
     string.len() <= 80
         && !string.contains('\\')

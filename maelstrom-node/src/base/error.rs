@@ -60,8 +60,8 @@ struct Inner {
     origin: Option<Origin>,
 }
 
-/// `i64`, as a projection. With a plain `i64` in [`ErrorCode::Other`], rustc would advise replacing the pattern `22` by
-/// `ErrorCode::Other(22)`, which matches no error.
+/// An alias of `i64`, written as an associated type to hide it from rustc's suggestions. With a plain `i64` in
+/// [`ErrorCode::Other`], rustc would advise replacing the pattern `22` by `ErrorCode::Other(22)`, which matches no error.
 type Number = <i64 as ToOwned>::Owned;
 
 /// Defines the variants of [`ErrorCode`], and the constructor of an [`Error`] with each code.
@@ -307,7 +307,7 @@ impl Error {
         self
     }
 
-    /// Returns the error as a log shows it: after the request that has failed, if it is the error of a call.
+    /// Formats the error for a log line. The error of a call is prefixed with the type and the receiver of the failed request.
     pub(crate) fn after_request(&self) -> impl fmt::Display {
         fmt::from_fn(move |f| match self.origin() {
             Some(Origin::Request { kind, to }) => write!(f, "request `{kind}` to {to}: {self}"),
@@ -393,7 +393,7 @@ impl StdError for Error {
     }
 }
 
-/// Passes to another macro the errors that `?` converts into code 13, each with the beginning of its text.
+/// Invokes the macro `$consumer` with the list of error types that `?` converts into code 13, each with the prefix of its text.
 macro_rules! with_source_errors {
     ($consumer:ident) => {
         $consumer! {
@@ -432,7 +432,7 @@ macro_rules! from_sources {
 
 with_source_errors!(from_sources);
 
-/// For conversions that cannot fail for some types, such as `u64::try_from` of a `u32`.
+/// Lets `?` work on conversions that cannot fail for some types, such as `u64::try_from` of a `u32`.
 impl From<Infallible> for Error {
     fn from(never: Infallible) -> Self {
         match never {}
@@ -446,8 +446,8 @@ impl From<Canceled> for Error {
     }
 }
 
-/// The bound of the conversions from strings, which no type satisfies. It exists for its error message: for
-/// `?` and `into()`, rustc shows only its name and its label.
+/// A trait that no type implements, used as the bound of the conversions from strings into an `Error`. It exists only for the
+/// compile error that it causes: for `?` and `into()`, rustc shows just the trait's name and its label.
 #[allow(non_camel_case_types, reason = "it is a sentence")]
 #[diagnostic::on_unimplemented(
     label = "an error needs a code: write `Error::precondition_failed(\"…\")`, or use another constructor"
@@ -492,7 +492,7 @@ impl From<Box<dyn StdError + Send + Sync>> for Error {
     }
 }
 
-/// With the feature `anyhow`.
+/// Converts to code 13, with the texts of the error and of all its causes. Needs the feature `anyhow`.
 #[cfg(feature = "anyhow")]
 impl From<anyhow::Error> for Error {
     fn from(error: anyhow::Error) -> Self {

@@ -18,7 +18,7 @@ pub struct NotedPanic {
     pub location: Option<String>,
 }
 
-/// Keeps a panic, unless an earlier one is kept.
+/// Records a panic for this thread, unless an earlier one is still recorded.
 pub fn note(panic: &PanicHookInfo<'_>) {
     let payload = panic.payload();
     let message = payload.downcast_ref::<&str>().copied();

@@ -7,7 +7,8 @@
 /// The maximum length of a message's line, without its newline. The workbench has the same limit for a node's output.
 pub(crate) const MAX_LINE_BYTES: usize = 64 << 20;
 
-/// The maximum length of a reply's payload, where a host or a member passes it on. The rest of a line is for names and ids.
+/// The maximum length of a reply's payload that a host or a cluster member forwards. It is below the limit of a line, to leave
+/// space for the names and ids of the envelope.
 pub(crate) const MAX_REPLY_BYTES: usize = MAX_LINE_BYTES - (64 << 10);
 
 /// The maximum number of fields of a body. In memory, a short field takes eight times as much as its text.

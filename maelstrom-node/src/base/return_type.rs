@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{error::Error, wire};
 
-/// Compile-time facts about `T`. rustc takes an inherent item if its impl applies, and otherwise that of
-/// [`Otherwise`].
+/// Provides compile-time facts about `T` by specialisation: rustc picks an inherent item of this type if its impl applies to `T`,
+/// and otherwise the default in [`Otherwise`].
 #[expect(missing_debug_implementations, reason = "it has no values")]
 pub struct Probe<T: ?Sized>(PhantomData<T>);
 
@@ -60,7 +60,7 @@ impl<T> Outcome<false> for T {
     }
 }
 
-/// The return type of a handler with `typed_error`.
+/// A `Result`, which a handler with `typed_error` has to return. The trait gives access to its error type.
 #[diagnostic::on_unimplemented(message = "`typed_error` needs a `Result`, but the handler returns `{Self}`")]
 pub trait Fallible {
     type Error;

@@ -29,7 +29,7 @@ enum Advice<'a> {
     UseContext { parameter: &'a str, meaning: &'static str, method: &'static str },
     /// The parameter stands for the whole body.
     Flatten { parameter: &'a str },
-    /// The parameter has an enum in a place where the message has no variant of one.
+    /// The parameter's type has an enum where the message has a list, a number or a Boolean, which can't be a variant.
     ReplaceEnum,
     /// The message has the field `expected` under the name `arrived`. `attribute` is `field` for a parameter, and `serde` within a struct.
     RenameField { expected: &'a str, arrived: &'a str, attribute: &'static str },

@@ -78,7 +78,8 @@ impl<E: Any + fmt::Debug> Event for E {}
 /// The only implementation of [`AnyNode`], which wraps the state of an `N`.
 struct Typed<N: Node>(N::State);
 
-/// An `#[init]` that has to wait. An `async` block would do, but takes more code for each type of node.
+/// The future of an `#[init]` that has not completed yet. An `async` block would work too, but generates more code for each node
+/// type.
 struct PendingInit<N: Node>(BoxFuture<Result<N::State>>);
 
 const SAME_TYPE: &str = "an engine has one type of node";
@@ -183,7 +184,7 @@ impl<N: Node> Future for PendingInit<N> {
     }
 }
 
-/// Returns an event in the type that its node has given it.
+/// Downcasts a type-erased event to its node's event type.
 pub(crate) fn typed_event<E: 'static>(event: AnyEvent) -> E {
     let event: Box<dyn Any> = event;
     *event.downcast().expect("a node gets only its own events")

@@ -59,8 +59,8 @@ impl Participant {
     }
 }
 
-/// Sets the defaults of this engine's later calls. With `keyed_retries`, each gets a numbered idempotency key and adaptive retries.
-/// Their number is for a call that sets only its timeout.
+/// Sets the default timeout and retries of this engine's later calls. With `keyed_retries`, each call gets a numbered idempotency
+/// key and adaptive retries. The retry count in `keyed_retries` applies to a call that sets only its timeout.
 pub fn set_call_defaults(
     ctx: &Context<Participant>,
     keyed_retries: Option<(u32, Backoff)>,

@@ -17,7 +17,8 @@ use crate::shared_state::{
     tasks::{BoxFuture, HandlerTask},
 };
 
-/// The task of a handler: itself, or within one that observes it for fingerprints.
+/// A task of the executor: either a handler's task itself, or a wrapper that observes that task for the model checker's
+/// fingerprints.
 type AnyTask = Either<HandlerTask, BoxFuture>;
 
 pub(crate) type PendingTask = Counted<AnyTask>;

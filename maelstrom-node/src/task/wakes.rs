@@ -18,7 +18,7 @@ thread_local! {
     static WAKES: Cell<u64> = const { Cell::new(0) };
 }
 
-/// A task whose wakes are counted. Each poll has to bring the same waker, as in `FuturesUnordered`.
+/// A task whose wakes are counted. Every poll must pass the same waker, as `FuturesUnordered` does.
 pub(crate) struct Counted<F> {
     pub(crate) task: F,
     waker: Option<(Arc<CountingWaker>, Waker)>,

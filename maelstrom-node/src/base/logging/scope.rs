@@ -11,7 +11,7 @@ thread_local! {
     static CURRENT: RefCell<Option<Rc<dyn NodeLog>>> = const { RefCell::new(None) };
 }
 
-/// Prints the events that belong to no node. Only a program has it.
+/// The function that prints log events which belong to no node. It is set only when a node runs as a program.
 static PRINT: OnceLock<fn(String)> = OnceLock::new();
 
 /// A guard that decides where this thread's log events go, until it is dropped.

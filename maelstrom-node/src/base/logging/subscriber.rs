@@ -29,8 +29,8 @@ use super::{
 
 static FILTER: LazyLock<Filter<LevelFilter>> = LazyLock::new(|| Filter::new(&DIRECTIVES, LevelFilter::INFO));
 
-/// The subscriber, and an unused twin. While only one exists, `tracing` assumes that every thread has it, and disables
-/// for good a call site that is first reached outside of a node.
+/// The `tracing` subscriber for nodes, and a second instance that is never used. While only one subscriber exists, `tracing`
+/// assumes that every thread has it, and permanently disables a call site that is first reached outside of a node.
 static DISPATCHES: LazyLock<[Dispatch; 2]> =
     LazyLock::new(|| std::array::from_fn(|_| Dispatch::new(NodeSubscriber::default())));
 
@@ -47,7 +47,7 @@ struct NodeSubscriber {
 
 struct Span {
     metadata: &'static Metadata<'static>,
-    /// The [path](NodeSubscriber::path) of its parent.
+    /// The [path](NodeSubscriber::path) of the span's parent.
     ancestors: String,
     fields: Fields,
     handles: usize,
@@ -214,7 +214,7 @@ fn innermost_span() -> Option<Id> {
     with_entered(|entered| entered.iter().rfind(|entry| entry.node == node).map(|entry| entry.span.clone()))?
 }
 
-/// Returns `None` if the thread is ending.
+/// Passes the stack of spans that this thread has entered to `work`. Returns `None` if the thread is ending.
 fn with_entered<T>(work: impl FnOnce(&mut Vec<Entered>) -> T) -> Option<T> {
     ENTERED.try_with(|entered| work(&mut entered.borrow_mut())).ok()
 }

@@ -97,7 +97,7 @@ mod tests {
         proc_fs::tests::with_invalid_name(|| assert!(sleeps().is_some()));
     }
 
-    /// A later `now` is what a thread sees after a pause of its machine.
+    /// Simulates a pause of the whole machine by passing a `now` that is in the future.
     #[test]
     fn a_pause_counts_only_if_the_thread_has_slept() {
         let own_time = |handler: fn()| {

@@ -6,8 +6,8 @@ use crate::base::proc_fs;
 
 /// The real time between two samples of the other threads' activity. Most waits end before the first sample.
 const INTERVAL: Duration = Duration::from_millis(200);
-/// At least the real time divided by this factor always counts, so that a wait for a permanently stopped
-/// process ends.
+/// The maximum ratio of real time to counted time. Some time always counts, so that a wait for a permanently stopped process
+/// ends.
 const MAX_SLOWDOWN: u32 = 30;
 /// The unit of CPU time in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
@@ -28,7 +28,7 @@ pub struct Wait {
 pub struct Activity {
     /// Whether one of the threads is running, or is ready to run.
     pub wants_processor: bool,
-    /// The CPU time of all its threads together, so far.
+    /// The total CPU time that the sampled threads have used so far.
     pub cpu_time: Duration,
 }
 
@@ -54,7 +54,7 @@ impl Wait {
         self.cpu_time = activity.map(|activity| activity.cpu_time);
     }
 
-    /// Returns the time that counts, in steps of up to 200 ms.
+    /// Returns the time that counts towards the wait so far. It is updated only at each sample, so in steps of up to 200 ms.
     pub fn time(&self) -> Duration {
         self.counted
     }
@@ -86,7 +86,8 @@ impl Activity {
 mod tests {
     use super::*;
 
-    /// Returns the whole seconds that count of a minute in which a thread has this state, and this CPU time in each second.
+    /// Simulates a wait of one minute for a thread that is in `state` and uses `cpu_ms` of CPU time per second. Returns the
+    /// number of whole seconds that are counted.
     fn of_a_minute(state: &str, cpu_ms: u64) -> u64 {
         let mut wait = Wait::default();
         for second in 0..60 {

@@ -18,7 +18,7 @@ thread_local! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct WorkTime(Duration);
 
-/// A thread or process that takes turns with this thread, and so does its work.
+/// Another thread or process that works while this thread waits for it, and whose CPU time is added to this thread's work clock.
 #[derive(Debug, Default)]
 pub struct Helper {
     charged: Cell<Duration>,
@@ -77,7 +77,7 @@ pub fn thread_cpu_time() -> Duration {
     START.with(std::time::Instant::elapsed)
 }
 
-/// Returns the time of this thread, for lack of a clock for the others.
+/// Returns the time of this thread in place of the process's CPU time, since there is no clock for the other threads on Windows.
 #[cfg(windows)]
 pub fn process_cpu_time() -> Duration {
     thread_cpu_time()

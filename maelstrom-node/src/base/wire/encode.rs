@@ -116,7 +116,7 @@ impl<S: Serializer> fmt::Debug for PayloadSerializer<S> {
     }
 }
 
-/// A string that is usually known to the compiler, which then checks it for escapes.
+/// A string to serialize that is usually a constant, so that the check for characters that need escaping is done at compile time.
 struct Constant<'s>(&'s str);
 
 impl Serialize for Constant<'_> {

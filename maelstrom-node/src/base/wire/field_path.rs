@@ -30,7 +30,7 @@ pub(crate) fn field_path(root: &str, json: &str, error: &serde_json::Error) -> S
     shortened(&path)
 }
 
-/// Returns what is open at the end of the beginning of a JSON text, from the outside in.
+/// Returns the objects and lists that are still open at the end of `json`, outermost first. `json` is a prefix of a JSON text.
 fn open_levels(json: &str) -> Vec<Level<'_>> {
     let mut levels = Vec::new();
     let mut last_string = "";

@@ -34,7 +34,7 @@ impl<'de> Visitor<'de> for TextVisitor {
         f.write_str("any JSON value")
     }
 
-    /// This is how `serde_json` hands over the text.
+    /// Reads the value from a map, which is how `serde_json` passes the text of a raw value.
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
         Deserialize::deserialize(MapAccessDeserializer::new(map))
     }

@@ -23,10 +23,11 @@ use super::{
 };
 use crate::base::{error::Error, error_origin::Origin};
 
-/// The spare field of a reply.
+/// The name of the field that holds a reply's whole value if that value can't be flattened into fields, as with a unit variant.
 const SPARE_OF_REPLY: &str = "$value";
 
-/// Returns whether a message without fields is read as a type's `null` rather than its `{}`, if it can be read.
+/// A function that returns whether a type reads a message without fields as `null` (true) or as `{}` (false). It returns `None`
+/// if the type can't read such a message.
 pub(crate) type EmptyIsNull = fn() -> Option<bool>;
 
 /// Describes where a flattened value goes among the fields of its message.
@@ -104,8 +105,8 @@ impl RawPayload<'_> {
         })
     }
 
-    /// Returns the error of a parameter with `flatten`. `own` are the fields that its type declares. An enum with a tag declares none, but
-    /// names the tag in `error_of_empty`, its error for an empty object.
+    /// Returns the error for a `flatten` parameter that can't be deserialized. `own` are the fields that its type declares. A
+    /// tagged enum declares none, so the name of its tag is taken from `error_of_empty`, the type's error for an empty object.
     #[cold]
     fn malformed_flattened(
         &self,
@@ -157,7 +158,8 @@ impl Serialize for OwnFields<'_> {
     }
 }
 
-/// Returns the fields of a value, or the spare field if they would not be read as that value.
+/// Returns the fields with which a flattened value is sent. These are the value's own fields, unless they would not deserialize
+/// to the same value. In that case the whole value goes into a single field named `spare`.
 fn fields_of<'j>(json: &'j SplitJson, spare: &'static str, empty_is_null: EmptyIsNull) -> Fields<'j> {
     let is_null = json.whole().get() == "null";
     let fields = json.fields().ok().filter(|fields| match fields[..] {
@@ -195,7 +197,7 @@ fn is_missing(name: &'static str, error: &serde_json::Error) -> bool {
     error.to_string().starts_with(&<serde_json::Error as de::Error>::missing_field(name).to_string())
 }
 
-/// Reads a value from no fields: `None`, an empty map or struct, or a unit.
+/// Deserializes a value from a message without fields. That works for `None`, an empty map or struct, and a unit.
 fn read_empty<T: Deserialize<'static>>() -> serde_json::Result<T> {
     absent_field()
         .or_else(|_| serde_json::from_str("{}"))

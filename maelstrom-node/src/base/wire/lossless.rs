@@ -31,7 +31,8 @@ enum Null {
     Itself,
     /// As `None`, although this position is within a `Some` of the named type.
     OuterNone(&'static str),
-    /// The user's own function decides, here and further within.
+    /// A user's own function deserializes this value and all values nested in it, so the meaning of `null` is up to that
+    /// function.
     Custom,
 }
 

@@ -201,8 +201,7 @@ impl<'m> RawMessage<'m> {
         if is_complete { Ok(()) } else { Err(Error::malformed_request(INCOMPLETE)) }
     }
 
-    /// Calls `receive` with a copy of the message from whose type this prefix is removed, in the raw JSON of
-    /// the type too.
+    /// Calls `receive` with a copy of the message whose type has `prefix` removed, both in the decoded type and in its raw JSON.
     pub(crate) fn without_prefix<R>(
         &self,
         prefix: &str,

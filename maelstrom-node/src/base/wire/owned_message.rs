@@ -10,14 +10,15 @@ use super::{RawMessage, RawPayload, decode::decode_str};
 #[derive(Debug)]
 pub struct OwnedMessage {
     line: Box<str>,
-    /// `None` if a name has escapes, and so is not a part of the line.
+    /// The positions of the fields in the line. `None` if a field's name has escapes, so that the decoded name is not a slice of
+    /// the line.
     fields: Option<SmallVec<FieldRanges, 3>>,
 }
 
 /// The position of a field. The offsets have 32 bits because the future of a call moves them several times.
 #[derive(Debug)]
 struct FieldRanges {
-    /// `None` for `type`, whose name the scanner does not take from the line.
+    /// The position of the field's name. `None` for `type`, whose name the scanner does not take from the line.
     name: Option<Range<u32>>,
     value: Range<u32>,
 }

@@ -27,7 +27,8 @@ pub(crate) fn require_readable<T: Serialize + ?Sized>(value: &T, json: &str) -> 
     check(json.as_bytes(), MAX_LEVELS)
 }
 
-/// Fails unless a handler can decode the fields of a payload, whose JSON is given. A raw value is taken to be received as one.
+/// Checks that a receiving handler will be able to deserialize the fields of `payload`, whose serialized form is `json`. A field
+/// that is sent as a raw value is assumed to be received as a raw value too.
 pub(crate) fn require_readable_fields<T: Serialize + ?Sized>(payload: &T, json: &[u8]) -> Result<()> {
     refuse_reserved_key(payload, json).map_err(Error::crash)?;
 

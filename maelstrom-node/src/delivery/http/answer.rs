@@ -42,7 +42,7 @@ impl Answer {
     /// The HTTP status for a request that a client may not send.
     pub const FORBIDDEN: &str = "403 Forbidden";
 
-    /// Passes on the body of a node's reply.
+    /// Converts the body of a node's reply into an HTTP response.
     pub fn reply(body: &Fields<'_>) -> Self {
         let kind: Value = field(body, "type").unwrap_or_default();
         let code =
@@ -152,7 +152,7 @@ fn status_of(code: ErrorCode) -> &'static str {
 mod tests {
     use super::*;
 
-    /// Returns what the caller and the log get of a reply.
+    /// Returns the JSON that an HTTP caller gets for a node's reply, and the text that is logged, if any.
     fn passed_on(body: &str) -> (String, Option<String>) {
         let mut logged = None;
         let answer = Answer::reply(&serde_json::from_str(body).unwrap());

@@ -10,7 +10,7 @@ use crate::{
     delivery::idempotency::check_key,
 };
 
-/// The size of a request's body, in bytes.
+/// The maximum size of a request's body, in bytes.
 pub const MAX_BODY: usize = 1 << 20;
 
 /// The fields of a body that only the cluster sets.

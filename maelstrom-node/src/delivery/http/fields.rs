@@ -13,12 +13,12 @@ use crate::{
     storage::unknown_fields::{Comparison, Defaults, RoundTrip, Schema, Unknown, UnknownKind},
 };
 
-/// The field of a `$once` whose request has come over HTTP. It stands beside the request, so it is no part of the digest or of a flattened
-/// map, and older nodes ignore it.
+/// The field that marks a `$once` message (a request with an idempotency key) as having come over HTTP. The field is outside the
+/// wrapped request, so it does not affect the request's digest or reach a flattened map, and older nodes ignore it.
 pub(crate) const FROM_HTTP: &str = "http";
 
-/// The field that marks any other request as one over HTTP. The engine removes it. An older node would pass it to a flattened map, so a node
-/// declares this name to say that it knows the mark.
+/// The field that marks a request without an idempotency key as having come over HTTP. The engine removes the field. An older
+/// node would pass it to a flattened map, so a node declares this name to say that it supports the field.
 pub const HTTP_MARK: &str = "$http";
 
 /// What precedes the JSON of a flattened struct's name among the known fields. That name is the value of the struct's tag, whose key serde does

@@ -19,7 +19,8 @@ use super::RETRY_TIME;
 pub const IN_CLIENT: Duration = sixtieths(4);
 /// The maximum time for which each end of a connection holds an attempt.
 pub const IN_CONNECTION: Duration = sixtieths(6);
-/// The longest stall of a host or its member. It has the largest share, because a longer stall costs a restart.
+/// The maximum time for which a host or its cluster member may stall. It gets the largest share of the total delay, because a
+/// longer stall causes a restart.
 pub const IN_HOST: Duration = sixtieths(20);
 /// The maximum time for which a member holds a request while it waits for a leader.
 pub const IN_MEMBER: Duration = sixtieths(8);

@@ -36,12 +36,12 @@ use crate::{
 /// lifetime for the attempt to reach the node.
 pub const RETRY_TIME: Duration = Duration::from_secs(PERIOD.as_secs() * KEPT_PERIODS / 2);
 
-/// The number of whole periods for which a key is kept, after its own.
+/// The number of whole periods for which an idempotency key is kept after the period in which it was stored.
 const KEPT_PERIODS: u64 = 4;
 
-/// The part with the version and the current period.
+/// The storage part that holds the ledger's format version and the current period.
 const HEADER: &str = "$once";
-/// The parts with the recent keys, and with the retained ones.
+/// The storage part with the table of recent idempotency keys. `RETAINED` has the table of retained keys.
 pub(super) const ENTRIES: &str = "$once/keys";
 pub(super) const RETAINED: &str = "$once/retained";
 const VERSION: u64 = 1;
@@ -51,7 +51,7 @@ pub(crate) struct Ledger {
     pub(super) limits: Cell<Limits>,
     /// The current period, once it has been read.
     period: OnceCell<RefCell<Period>>,
-    /// How long chosen keys are retained, or zero.
+    /// The node's `idempotency_ttl`: how long the keys that callers have chosen are retained. Zero without that option.
     pub(crate) ttl: Cell<Duration>,
     retention: RefCell<Retention>,
     large_recent: LargeEntries,
@@ -76,7 +76,7 @@ pub(crate) enum Found {
     LaterCall,
 }
 
-/// The names of an entry in the two tables.
+/// The storage keys of one entry: in the table of recent keys and, if it was copied there, in the table of retained keys.
 pub(crate) struct Place {
     recent: String,
     retained: Option<String>,

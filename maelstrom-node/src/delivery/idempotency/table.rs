@@ -23,7 +23,7 @@ use crate::{
 /// added, and no step takes long.
 const REMOVALS_PER_KEY: usize = 8;
 
-/// The stored forms of the outcomes without a reply.
+/// The JSON that is stored in place of a reply while the handler has begun but not replied.
 const BEGUN: &str = r#""begun""#;
 const TOO_LARGE: &str = r#""too-large""#;
 
@@ -111,8 +111,8 @@ impl Table<'_> {
         Entry::read(&request, outcome).map(Some).ok_or_else(invalid)
     }
 
-    /// Tries to free capacity for a new key, by removing the keys before `first_live`, and then large
-    /// replies.
+    /// Tries to free capacity for a new key. Removes expired keys, whose numeric prefix is below `first_live`, and then drops
+    /// large replies.
     pub(super) fn ensure_capacity(&self, first_live: u64) -> Result<()> {
         let mut removed = 0;
         while (removed < REMOVALS_PER_KEY || self.is_full()) && self.remove_expired(first_live) {
@@ -126,7 +126,8 @@ impl Table<'_> {
         entries.key_count() >= self.limits.keys || entries.size() >= self.limits.bytes
     }
 
-    /// Stores a reply, or that it was too large. Without one, stores that the handler has begun. Returns the place of the entry.
+    /// Stores the entry of an idempotency key, and returns its storage key. The entry holds the reply, or a marker if the reply
+    /// is too large. If `reply` is `None`, it records that the handler has begun.
     pub(super) fn put(&self, number: u64, key: &str, request: Digest, reply: Option<RawJson<'_>>) -> String {
         let Limits { bytes, spare_bytes, reply_bytes, .. } = self.limits;
         let free_bytes = (bytes + spare_bytes).saturating_sub(self.entries.snapshot().size());
@@ -197,7 +198,8 @@ impl Entry {
     }
 }
 
-/// Returns the name of an entry. Eight digits last for 4,000 years of periods, or 136 years of seconds.
+/// Returns the storage key of an entry: `number` in hexadecimal, and then the idempotency key. Eight digits last for 4,000 years
+/// if the number counts periods, and for 136 years if it counts seconds.
 pub(super) fn place_of(number: u64, key: &str) -> String {
     format!("{number:08x}/{key}")
 }

@@ -94,7 +94,7 @@ struct Effect {
     is_repeatable: bool,
 }
 
-/// How often the cases have met what they are for.
+/// Counts how often the test cases have reached each of the situations that they are meant to cover.
 #[derive(Debug, Default)]
 struct Seen {
     repeated: usize,
@@ -200,7 +200,8 @@ impl World {
         self.engine.receive_str(self.now.saturating_sub(self.started), &line(&body));
     }
 
-    /// Does a driver's work after a step, as far as a kill lets it.
+    /// Stores the writes and checks the replies of a step, as a driver would. With `kill`, stops at that point and restarts the
+    /// node.
     fn settle(&mut self, kill: Option<Kill>, seen: &mut Seen) {
         let mut output = Output::default();
         self.engine.take_output(&mut output);

@@ -26,7 +26,8 @@ use crate::{
 /// The type of a request with a key.
 pub const KEYED: &str = "$once";
 
-/// The errors that may be about one attempt only. Any other definite error is the stored reply, and so holds for all attempts.
+/// The error codes that may refer to a single attempt of a keyed call. Any other definite error is the stored reply, and so holds
+/// for all attempts.
 pub const REFUSALS: [ErrorCode; 4] = [
     ErrorCode::NodeNotFound,
     ErrorCode::NotSupported,
@@ -63,8 +64,9 @@ pub enum Key<'k> {
         /// The number of the call.
         number: u64,
     },
-    /// The plain form of a key, in an attempt that only asks for the reply to an earlier one. It starts no handler that could write, so
-    /// it is safe however late it comes. It is written `{"follow_up":KEY}`, which a node that knows only plain keys refuses.
+    /// A key in its plain form, sent by an attempt that only asks for the reply to an earlier attempt. Such an attempt starts no
+    /// handler that could write, so it is safe however late it arrives. It is written `{"follow_up":KEY}`, which a node that
+    /// knows only plain keys refuses.
     FollowUp(Cow<'k, str>),
 }
 

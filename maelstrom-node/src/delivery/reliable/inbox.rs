@@ -22,12 +22,14 @@ use crate::base::wire::RawJson;
 
 /// The part of the storage that maps each sender to its cursor.
 const CURSORS: &str = "$reliable/from";
-/// The cursors of a sender's replaced streams are the log of a part below this one.
+/// The storage part for the cursors of replaced streams. It has a nested part for each sender, whose log holds those cursors.
 const REPLACED: &str = "$reliable/replaced";
-/// The part that maps a sender to its stored hold: the stream and the number of the message, and the id of the unwritable value.
+/// The storage part that records, for each sender, a message that is not retried because its handler writes a value that this
+/// program may not change. An entry has the message's stream and number, and the id of that value.
 const HELD: &str = "$reliable/held";
 
-/// The maximum length of the names of all senders, beyond which only those in the node's `init` are added.
+/// The maximum total length of the names of all known senders. Beyond it, a new sender is accepted only if the node's `init`
+/// lists it.
 const MAX_NAMES_BYTES: usize = 1 << 20;
 /// The maximum number of replaced streams that are remembered for one sender.
 const MAX_REPLACED: u64 = 1 << 10;
@@ -42,7 +44,8 @@ pub(crate) struct Inbox {
     names_bytes: usize,
     /// The number of the replaced streams of all senders.
     replaced: u64,
-    /// For each sender with a cursor, the last place at which a message was held since the start.
+    /// For each known sender, the position of the latest message since the node's start that this program could not handle. Such
+    /// a message is *held*: it is not tried again before the node restarts.
     held: BTreeMap<NodeId, Cursor>,
 }
 
@@ -83,28 +86,31 @@ impl Inbox {
         self.position_of_held(sender, batch) == Some(0)
     }
 
-    /// Moves a sender's cursor back to an admitted message that the node has not taken.
+    /// Moves a sender's stored cursor back to a message that was admitted but not handled, so that the sender resends it.
     pub(crate) fn rewind(storage: Storage<'_>, sender: &NodeId, cursor: Cursor) -> Result<()> {
         storage.part(CURSORS).put(sender, &cursor.to_stored())
     }
 
-    /// Holds the message at a cursor until the next start.
+    /// Marks the message at `cursor` as held, so that it is not tried again before the node restarts.
     pub(crate) fn hold(&mut self, sender: &NodeId, cursor: Cursor) {
         self.held.insert(sender.clone(), cursor);
     }
 
-    /// Stores a hold of the message at a cursor, whose handler may not change the value with this id.
+    /// Stores that the message at `cursor` must not be retried, even after a restart, for as long as the program may not change
+    /// the stored value whose id is `value`.
     pub(crate) fn store_hold(storage: Storage<'_>, sender: &NodeId, cursor: Cursor, value: u64) {
         storage.part(HELD).put(sender, &[cursor.stream, cursor.next, value]).expect("numbers are JSON");
     }
 
-    /// Returns the ids of the values that the stored holds wait for.
+    /// Returns the ids of the unwritable values that block reliable messages, as `store_hold` has recorded them.
     pub(crate) fn held_values(storage: Storage<'_>) -> impl Iterator<Item = u64> {
         let senders = storage.part(HELD).keys().into_iter();
         senders.filter_map(move |sender| stored_hold(storage, &sender)).map(|(_, value)| value)
     }
 
-    /// Applies or removes the stored hold of a batch's stream. Returns whether a message is held now that was not before.
+    /// Checks whether the storage marks a message of this batch's stream as held, that is, not to be retried. If so, holds it
+    /// again, or removes the mark if its value has become writable or its sender has cancelled it. Returns whether a message has
+    /// newly become held.
     pub(crate) fn resume_hold(
         &mut self,
         storage: Storage<'_>,
@@ -162,7 +168,8 @@ impl Inbox {
         }
     }
 
-    /// Returns how many messages of a batch's stream come before the held one, unless its sender no longer has that.
+    /// Returns the index, relative to the batch's first message, of the message that is held (not retried until a restart).
+    /// Returns `None` if no message of the batch's stream is held, or if the batch begins after it.
     fn position_of_held(&self, sender: &NodeId, batch: &Batch<'_>) -> Option<usize> {
         let held = self.held.get(sender).filter(|held| held.stream == batch.stream)?;
         held.next.checked_sub(batch.first)?.try_into().ok()

@@ -35,8 +35,8 @@ const PAUSES: [Duration; 4] =
     [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), SUSPECTED_PAUSE];
 pub(super) const SUSPECTED_PAUSE: Duration = Duration::from_secs(2);
 
-/// The queues of a node. Its owner sends each [batch that is ready](Self::take_ready), and has a timer for each receiver that
-/// it [waits for](Self::waits_for).
+/// A node's queues of outgoing reliable messages, one for each receiver. The outbox's owner sends each [batch that is
+/// ready](Self::take_ready), and keeps a timer for each receiver that the outbox [waits for](Self::waits_for).
 #[derive(Debug)]
 pub(crate) struct Outbox {
     /// The seed of stream ids, which differs in each incarnation of the node.
@@ -58,11 +58,11 @@ struct Link {
 /// The progress of sending the first messages of a queue.
 #[derive(Debug, Default, Hash)]
 struct Attempt {
-    /// The end of the latest batch.
+    /// The number that follows the last message of the latest batch.
     sent_until: u64,
     /// The number of timeouts of this attempt, as an index into [`PAUSES`].
     timeouts: usize,
-    /// The other stream that the receiver has named.
+    /// The stream that the receiver has named in its acknowledgement, if it differs from the one being sent.
     replaces: Option<u64>,
 }
 
@@ -228,7 +228,8 @@ impl Link {
         Self { queue, attempt: Attempt::default() }
     }
 
-    /// Returns the other stream that the receiver is thought to follow. Guessing it saves a round trip after a restart.
+    /// Returns the value of a batch's `replaces` field: the stream that the receiver is thought to have a cursor for, if it is
+    /// not the one being sent. Guessing it saves a round trip after a restart.
     fn replaces(&self) -> Option<u64> {
         self.attempt.replaces.or(self.queue.follows())
     }

@@ -16,10 +16,10 @@ use crate::base::wire::{OwnedJson, RawJson};
 
 /// The part of the storage that maps each receiver to the stream that is being sent. The messages are the log of a part below it.
 pub(crate) const STREAMS: &str = "$reliable/to";
-/// The [`Start`]s of a queue are the log of a part below this one.
+/// The storage part for the [`Start`]s of the queues. It has a nested part for each queue, whose log holds them.
 const STARTS: &str = "$reliable/starts";
 
-/// The messages that a receiver has not acknowledged. All but `is_inherited` is also in the storage.
+/// The messages that a receiver has not acknowledged. All fields except `is_inherited` are also in the storage.
 #[derive(Debug)]
 pub(super) struct Queue {
     receiver: NodeId,
@@ -31,11 +31,11 @@ pub(super) struct Queue {
     bytes: usize,
     /// The positions at which a new stream starts. There is at most one for each message.
     starts: VecDeque<Start>,
-    /// Whether an earlier incarnation has begun the last stream.
+    /// Whether the last stream of the queue was begun before the node's latest restart.
     is_inherited: bool,
 }
 
-/// The place in a queue at which a stream follows another.
+/// The position in a queue at which one stream ends and the next begins.
 #[derive(Clone, Copy, Debug)]
 struct Start {
     stream: u64,
@@ -45,7 +45,7 @@ struct Start {
 }
 
 impl Queue {
-    /// Stores the first stream to a receiver.
+    /// Creates an empty queue for a new receiver, and stores the id of its first stream.
     pub(super) fn create(storage: Storage<'_>, receiver: &NodeId, seed: u64) -> Self {
         let mut queue = Self::empty(receiver);
         queue.set_stream(storage, stream_after(seed, 0));
@@ -99,8 +99,8 @@ impl Queue {
         self.pass_starts(storage);
     }
 
-    /// Moves the messages of this incarnation to another stream if the receiver has got further in theirs than they go. That takes
-    /// an earlier incarnation with the same seed, as in a test.
+    /// Moves the messages of this incarnation to a new stream if the receiver has acknowledged more messages than their stream
+    /// has. That means that an earlier incarnation has used the same stream id, which requires the same seed, as in a test.
     pub(super) fn avoid_collision(&mut self, storage: Storage<'_>, seed: u64, acknowledged: u64) {
         let is_own_stream = !self.is_inherited && self.stream == self.last_stream();
 
@@ -179,7 +179,7 @@ impl Queue {
         Ok(())
     }
 
-    /// Changes to the stream of the first message, and forgets the starts before that message.
+    /// Makes the stream of the first queued message the current one, and drops the stream starts that precede that message.
     fn pass_starts(&mut self, storage: Storage<'_>) {
         if let Some(reached) = self.starts.iter().take_while(|start| start.first <= self.first).last() {
             self.set_stream(storage, reached.stream);
@@ -189,8 +189,8 @@ impl Queue {
         self.drop_starts(storage, passed);
     }
 
-    /// Returns whether a program that stores no starts has moved the queue on. It has sent all messages as one stream, so they
-    /// have to stay in it.
+    /// Returns whether the stored stream starts no longer match the queue, because a program that does not store them has
+    /// advanced it. That program has sent all messages as one stream, so they have to stay in that stream.
     fn has_outdated_starts(&self) -> bool {
         self.starts.front().is_some_and(|start| {
             let expected = if start.first == self.first { start.stream } else { start.follows };

@@ -64,9 +64,9 @@ const MAX_LIST_BYTES: usize = 2 * MAX_MESSAGE_BYTES;
 /// The oldest messages of a stream that are not acknowledged.
 pub(crate) struct Batch<'m> {
     pub(super) stream: u64,
-    /// The stream that the receiver is thought to follow instead.
+    /// The stream that this batch's stream replaces: the one for which the receiver is thought to have a cursor.
     pub(super) replaces: Option<u64>,
-    /// The stream of the message before the first, if that is another.
+    /// The stream of the message that precedes the batch, if it differs from the batch's stream.
     pub(super) follows: Option<u64>,
     /// The number of the first message. The sender has no earlier ones.
     pub(super) first: u64,

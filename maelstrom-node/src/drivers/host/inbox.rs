@@ -30,7 +30,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     arrivals: Arrivals,
-    /// The unfinished calls by the type of their function, so that long polls can't keep out the write that they wait for.
+    /// The number of unfinished calls for each type of call closure. Each type has its own limit, so that long polls can't block
+    /// the write that they wait for.
     calls: BTreeMap<TypeId, usize>,
     /// The error that all further input gets, once the node is stopping.
     refusal: Option<Error>,

@@ -86,7 +86,8 @@ impl HostOptions {
         self
     }
 
-    /// Refuses a list of nodes from which the node would take a wrong size of a majority.
+    /// Fails if the cluster's list of nodes has an empty or a duplicate name, or lacks this node. The node would otherwise
+    /// compute a wrong size for a majority.
     pub(super) fn check_node_ids(&self) -> Result<()> {
         let refuse =
             |flaw: &str| Err(Error::malformed_request(format_args!("`HostOptions::cluster` {flaw}")));

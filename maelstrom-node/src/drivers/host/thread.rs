@@ -31,7 +31,7 @@ type MakeNode = Box<dyn FnOnce() -> UnstartedNode + Send>;
 pub(super) struct HostThread {
     pub(super) inbox: Inbox,
     pub(super) ending: Ending,
-    /// `None` when it has been joined.
+    /// The handle of the node's thread, or `None` once the thread has been joined.
     handle: Option<JoinHandle<Result<()>>>,
 }
 

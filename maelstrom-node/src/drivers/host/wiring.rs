@@ -38,7 +38,8 @@ pub(super) struct Wiring {
     id: NodeId,
     inbox: Inbox,
     caller: Rc<RefCell<Caller>>,
-    /// What the node has sent to itself. Each turn takes all of it, so it is bounded by the output of one turn.
+    /// The messages that the node has sent to itself. Each turn of the event loop takes them all, so the list is bounded by the
+    /// output of one turn.
     own_lines: Rc<RefCell<Vec<String>>>,
 }
 

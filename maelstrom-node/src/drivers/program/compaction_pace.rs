@@ -11,7 +11,7 @@ pub(super) struct CompactionPace {
 }
 
 impl CompactionPace {
-    /// Notes a step that has just ended.
+    /// Records a compaction step that has just ended and took `length`. The next step has to wait for at least as long.
     pub(super) fn note_step(&mut self, now: Instant, length: Duration) {
         self.pause_end = self.pause_end.max(Some(now + length));
     }

@@ -53,7 +53,8 @@ impl Copier {
         Ok(())
     }
 
-    /// Makes the copies that a wrapper has asked for, one at a time. It does not wait.
+    /// Starts the backup copy that a wrapper node has requested, on another thread, and collects the result of a finished copy.
+    /// Only one copy runs at a time. This function does not block.
     pub(super) fn serve_wrapper(&mut self, runtime: &Runtime) {
         if let Some((thread, outcome)) = self.running.take_if(|(thread, _)| thread.is_finished()) {
             let kept = thread.join().unwrap_or_else(|_| Err(Error::crash("copying the data has panicked")));

@@ -15,12 +15,12 @@ use crate::{
     storage::{SystemDirectory, WriteAheadLog, kept_copies::remove_draft},
 };
 
-/// Output is written before all lines of a read have been handled if it is larger than this. Replies are about as long
-/// as requests, so usually there is one write per read.
+/// The size of buffered output at which it is written early, before all lines of a read have been handled. Replies are about as
+/// long as requests, so usually there is one write per read.
 const MAX_OUTPUT_BYTES: usize = 256 << 10;
 
-/// Output is also written early once its storage records exceed this size. Otherwise a node that stores all
-/// its state for each request would buffer one copy per input line of a read.
+/// The size of buffered storage records at which the output is written early. Without this limit, a node that stores all its
+/// state for each request would buffer one copy per input line of a read.
 const MAX_WRITES_BYTES: usize = 8 << 20;
 
 /// Reading the clock takes as long as a small handler, so it is read once per this many lines.

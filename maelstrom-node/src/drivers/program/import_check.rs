@@ -71,7 +71,8 @@ fn fields_of(node: &Messages, location: &Location) -> Vec<Value> {
     own.chain(parts.flat_map(|part| fields_of(part.messages, &location.of_part(part)))).collect()
 }
 
-/// Returns the last report.
+/// Reads the imported records from stdin, starts the node on them, and reports on each field. Returns the final report, with the
+/// outcome of the start.
 fn check(node: UnstartedNode) -> Result<Value> {
     let mut data = Snapshot::default();
     for line in io::stdin().lines() {
@@ -99,7 +100,8 @@ fn check(node: UnstartedNode) -> Result<Value> {
     })
 }
 
-/// Returns the output of the start, which nobody stores or sends.
+/// Sends `init` to the node, and advances virtual time until it has started. Returns its output, which is neither stored nor
+/// sent.
 fn start(engine: &mut AnyEngine) -> Result<Output> {
     engine.receive_str(Duration::ZERO, INIT);
 

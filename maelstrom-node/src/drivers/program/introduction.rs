@@ -10,9 +10,10 @@ use crate::{
     shared_state::dropped::EXAMPLE_INIT,
 };
 
-/// The environment variable with a file for the messages that clients can send.
+/// The environment variable that names a file, to which the program writes a description of the messages that clients can send.
 const REQUESTS_VARIABLE: &str = "MAELSTROM_REQUESTS";
-/// An empty file with this extension in place of the OpenAPI document says that the node answers a request for it.
+/// The extension of an empty marker file, which the node writes in place of its OpenAPI document. It tells the reader to send the
+/// node a request for the document.
 pub const OPENAPI_MARK: &str = "on-request";
 /// The file in a node's directory which says that the node is building its OpenAPI document, or has ended while it did.
 pub const UNFINISHED_OPENAPI: &str = "openapi.unfinished";

@@ -104,7 +104,7 @@ pub(super) const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 
 /// The environment variable by which a simulation asks for observed steps.
 const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
-/// The environment variable by which a simulation asks whether those have drawn jitter.
+/// The environment variable by which a simulation asks whether any step has drawn random jitter for a timer or a backoff.
 const JITTER_VARIABLE: &str = "MAELSTROM_LOCKSTEP_JITTER";
 /// The environment variable that asks for the answer `gap`.
 const GAPS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_GAPS";
@@ -149,9 +149,10 @@ impl Write for Stdout {
     }
 }
 
-/// The state of the `gap` responses.
+/// The state of the `gap` responses, which tell the simulation about its own limitations that affect this node, such as a
+/// difference from real tokio.
 struct GapAnswers {
-    /// The gaps that are known before the node starts, until they are written.
+    /// The names for `gap` responses that are known before the node starts, and have not been written yet.
     of_program: Vec<&'static str>,
     has_told_injector: bool,
 }
@@ -310,7 +311,8 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
     }
 }
 
-/// Whether the process has further threads, as the workers of `#[tokio::main]`. Only Linux tells.
+/// Whether the process has more than one thread, such as the workers of `#[tokio::main]`. Always false on systems other than
+/// Linux.
 ///
 /// This crate does not depend on tokio, so it can't ask whether it runs within a runtime.
 fn has_other_threads() -> bool {
@@ -380,7 +382,7 @@ fn report_blocking(responses: &mut Responses, stopwatch: &Stopwatch) -> Result<(
     Ok(())
 }
 
-/// Writes a line with a word and a text that may be missing.
+/// Writes a response line: `word`, and then `text` as a JSON string or `null`.
 fn answer(responses: &mut Responses, word: &str, text: Option<&str>) -> Result<()> {
     Ok(writeln!(responses, "{word} {}", serde_json::to_string(&text)?)?)
 }
@@ -427,7 +429,7 @@ fn respond(
     Ok(responses.flush()?)
 }
 
-/// Like `write!`, whose formatting would take longer than many handlers.
+/// Writes the strings one after another. It replaces `write!`, whose formatting would take longer than many handlers do.
 fn write_all<const N: usize>(responses: &mut Responses, texts: [&str; N]) -> io::Result<()> {
     texts.iter().try_for_each(|text| responses.write_all(text.as_bytes()))
 }

@@ -135,7 +135,7 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
     run_intercepted::<N>(config, None)
 }
 
-/// Like [`run_with`], with an interception that applies in lock step.
+/// Like [`run_with`], with an `Interception` that applies if a simulation runs the program with the lock-step driver.
 ///
 /// # Errors
 /// See [`run`].
@@ -226,7 +226,7 @@ fn exit_without_stdout(error: &io::Error) -> ! {
     std::process::exit(1)
 }
 
-/// Writes a line to stderr, and leaves that as it is if it has no reader.
+/// Writes a log line to stderr. Ignores errors, and does not redirect stderr if it has no reader.
 pub(crate) fn print_log(line: &LogLine) {
     let _ = writeln!(io::stderr(), "{line}");
 }

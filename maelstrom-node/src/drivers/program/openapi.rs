@@ -52,7 +52,7 @@ const LAST_START_ENDED: &str = "the last start has crashed or hung there. A type
 
 pub(super) struct Builder {
     messages: &'static Messages,
-    /// The file that exists during a build, if the node has a directory.
+    /// The path of a file that exists only while the OpenAPI document is being built. `None` if the node has no data directory.
     steps: Option<PathBuf>,
     document: OnceCell<Result<String>>,
 }
@@ -64,7 +64,8 @@ impl Builder {
         Self { messages, steps, document: OnceCell::new() }
     }
 
-    /// Gives the document to the workbench's `run`. If there is none, that command is told to ask for the reason.
+    /// Writes the OpenAPI document to the file that the workbench's `run` command names in the environment, if any. If the
+    /// document can't be built, writes a marker file instead, which tells that command to ask the node for the reason.
     pub(super) fn write_if_requested(&self) {
         let Some(file) = env::var_os(FILE_VARIABLE).map(PathBuf::from) else { return };
 

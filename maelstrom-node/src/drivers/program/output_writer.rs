@@ -18,9 +18,10 @@ pub(super) type SendMessages = Box<dyn FnMut(&Output)>;
 
 pub(super) struct OutputWriter<D: Directory> {
     output: Output,
-    /// Declared before `storage` so that it is dropped first, while the data directory is still locked.
+    /// Writes the backup copies before a migration. It is declared before `storage` so that it is dropped first, while the data
+    /// directory is still locked.
     copier: Option<Copier>,
-    /// If `None`, stored data is lost when the process ends.
+    /// The node's write-ahead log on disk. If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
     pace: CompactionPace,

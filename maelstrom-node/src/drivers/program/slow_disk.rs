@@ -8,7 +8,7 @@ use crate::storage::WriteTimes;
 pub const SLOW_DISK_WORDS: &str = "ms for its storage";
 
 const SLOW: Duration = Duration::from_millis(200);
-/// The time after a warning in which only an operation that is twice as slow gets another.
+/// The time after a warning during which further warnings are suppressed, unless an operation is twice as slow.
 const QUIET_TIME: Duration = Duration::from_secs(60);
 
 #[derive(Default)]

@@ -8,7 +8,7 @@ use std::{
 
 use crate::engine::{any_engine::AnyEngine, probes::status::StatusWatch};
 
-/// The environment variable with the path of that file.
+/// The environment variable with the path of the status file.
 const VARIABLE: &str = "MAELSTROM_STATUS";
 
 /// A file whose first line is the status. Errors are ignored, since the node works without it.

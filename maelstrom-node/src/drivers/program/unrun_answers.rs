@@ -4,11 +4,11 @@ use std::{env, io::Write};
 
 use crate::{base::error::Result, node::part::Messages, shared_state::observed::UnrunHandlers};
 
-/// The environment variable by which a simulation asks for these answers.
+/// The environment variable by which a simulation asks for `unrun` responses, which name the handlers that have not run yet.
 const VARIABLE: &str = "MAELSTROM_LOCKSTEP_HANDLERS";
 
 pub(super) struct UnrunAnswers {
-    /// `None` unless the simulation has asked.
+    /// The handlers that have not run yet. `None` unless the simulation has asked for them.
     handlers: Option<UnrunHandlers>,
     /// The number of handlers in the last `unrun` response.
     told: Option<usize>,
@@ -19,7 +19,7 @@ impl UnrunAnswers {
         Self { handlers: env::var_os(VARIABLE).map(|_| UnrunHandlers::declared_in(messages)), told: None }
     }
 
-    /// Returns the list for the engine.
+    /// Returns the list in which the engine tracks the handlers that have not run, if the simulation has asked for them.
     pub(super) fn handlers(&self) -> Option<UnrunHandlers> {
         self.handlers.clone()
     }

@@ -45,7 +45,8 @@ pub(super) struct TestDriver {
     replies: Vec<Message<Value>>,
     own_calls: OwnCalls,
     logs: Vec<LogLine>,
-    /// `None` if a failure makes the test panic.
+    /// The failures that were collected after `allow_failures`. `None` without that option, in which case a failure makes the
+    /// test panic.
     pub(super) failures: Option<Vec<Failure>>,
     caller: Option<Caller>,
 }
@@ -115,7 +116,7 @@ impl TestDriver {
         (engine, ctx)
     }
 
-    /// Passes messages between that client and the node, and advances the time, until `poll` is ready.
+    /// Passes messages between the node and the client that runs in `engine`, and advances the time, until `poll` is ready.
     #[track_caller]
     pub(super) fn run_caller(&mut self, mut engine: Engine<Participant>, poll: &mut dyn FnMut() -> Poll<()>) {
         let mut output = Output::default();
@@ -294,7 +295,7 @@ impl TestDriver {
         false
     }
 
-    /// Delivers the node's requests to itself that would time out at the next step, at the last moment before it.
+    /// Delivers the node's requests to itself that would time out by `next_step`. They arrive one nanosecond before that time.
     #[track_caller]
     fn serve_own_calls_before(&mut self, next_step: Duration) {
         let due = self.own_calls.take(|call| call.deadline.is_some_and(|deadline| deadline <= next_step));
@@ -352,7 +353,8 @@ impl TestDriver {
         self.receive_line(line.as_bytes());
     }
 
-    /// A call that was delivered gets its reply, even if no client waits any more.
+    /// Collects the engine's output, and delivers the replies to the node's calls to itself. Such a call gets its reply even if
+    /// no client of the test is waiting any more.
     #[track_caller]
     fn collect_output(&mut self) {
         self.sort_output();

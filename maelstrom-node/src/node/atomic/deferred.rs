@@ -15,7 +15,8 @@ pub(crate) struct Deferred {
 }
 
 impl Deferred {
-    /// Takes the request of the open transaction.
+    /// Wraps the request in `ctx`, whose reply is deferred, and ties it to the open transaction. If that transaction is rolled
+    /// back, the request gets its error.
     pub(crate) fn new(ctx: AnyContext) -> Rc<Self> {
         let request = Rc::new(Self { ctx, has_effect: Cell::new(None), early_error: Cell::new(None) });
         let kept = Rc::clone(&request);

@@ -31,7 +31,8 @@ pub(crate) struct Stretches<'w> {
     ctx: &'w AnyContext,
     /// The handler's or task's future. `None` once it has ended.
     work: Option<Work<'w>>,
-    /// The committed requests that may write, and how many of them have reached no node.
+    /// The number of requests that were sent in committed transactions and are not read-only. `undelivered_writes` counts how
+    /// many of them have reached no node.
     sent_writes: usize,
     undelivered_writes: Rc<Cell<usize>>,
     has_other_effect: bool,
@@ -42,7 +43,7 @@ pub(crate) struct Stretches<'w> {
     waker: Option<Arc<TicketWaker>>,
 }
 
-/// Keeps the ticket of the transaction that has woken a handler, as by a channel.
+/// A handler's waker that records the ticket of the transaction which wakes it, for example through a channel.
 struct TicketWaker {
     task: Waker,
     ticket: Mutex<Option<Ticket>>,
@@ -142,7 +143,9 @@ impl<'w> Stretches<'w> {
         }
     }
 
-    /// Fails if a request was woken by a handler that was undone. What that has sent through a channel can't be taken back.
+    /// Returns the waker with which to poll the work. For a message's handler, that waker records which transaction wakes it.
+    /// Fails if the last wake came from a transaction that was rolled back, since what that transaction sent through a channel
+    /// can't be taken back.
     fn waker_for(&mut self, task: &Waker) -> Result<Waker> {
         // A task in the background must outlive any request, and nobody would start it again.
         if self.message_bytes.is_none() {
@@ -171,7 +174,8 @@ impl<'w> Stretches<'w> {
         error
     }
 
-    /// Drops unfinished work in a transaction with this result, since its locals may use the node.
+    /// Drops the unfinished future. That happens within a transaction, which ends with `result`, since the destructors of the
+    /// future's locals may use the node.
     fn drop_work(&mut self, result: Result<()>) {
         if self.work.is_none() {
             return;
@@ -190,7 +194,7 @@ impl<'w> Stretches<'w> {
         }
     }
 
-    /// Runs the work of `ctx.spawn`.
+    /// Runs a task of `ctx.spawn` in an atomic node, with one transaction for each poll.
     pub(crate) fn of_task<T>(
         ctx: AnyContext,
         work: impl Future<Output = Result<T>>,

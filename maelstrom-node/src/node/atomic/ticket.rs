@@ -25,7 +25,8 @@ pub(crate) struct Ticket {
     is_undone: Arc<AtomicBool>,
 }
 
-/// Lets this thread issue the ticket of a transaction. A handler may run another engine, so these nest.
+/// A guard that marks a transaction as open on this thread, so that a `Ticket` can be issued for it. These guards nest, since a
+/// handler may run another engine.
 pub(super) struct Issuer {
     was_open: bool,
     outer: Option<Ticket>,

@@ -47,7 +47,7 @@ pub(super) struct Transaction<'e> {
 }
 
 pub(super) struct Committed {
-    /// The number of its requests that may write.
+    /// The number of requests that the transaction has sent and that are not read-only.
     pub(super) sent_writes: usize,
     pub(super) has_other_effect: bool,
 }
@@ -106,7 +106,8 @@ impl<'e> Transaction<'e> {
         Self { shared, whole, access, before: Mark::of(runtime), first_saved: None, watch, issuer }
     }
 
-    /// Does all that follows a handler, in this order: callbacks, saving or undoing, keys, and waiters.
+    /// Ends the transaction after its handler has returned. In this order, it runs the callbacks, saves or rolls back the
+    /// changes, updates the idempotency keys, and attends to the handlers that wait for a condition.
     pub(super) fn end(mut self, node: &mut dyn AnyNode, outcome: Outcome) -> Outcome<Committed> {
         let runtime = &self.shared.runtime;
 
@@ -205,7 +206,8 @@ impl<'e> Transaction<'e> {
         Ok(())
     }
 
-    /// Fails if a bug was reported meanwhile, or a read has had an effect.
+    /// Fails if a bug was reported during the transaction, or if a read-only handler has stored or sent something besides its
+    /// reply.
     fn check(&self) -> Result<()> {
         let runtime = &self.shared.runtime;
 

@@ -17,7 +17,7 @@ pub struct Invariant {
 #[derive(Clone, Copy, Debug)]
 pub enum Condition {
     OfState(fn(&dyn Any) -> bool),
-    /// `holds` also takes what `copy` has made of the state before the handler.
+    /// An invariant with a `before` parameter. `copy` copies the state before a handler runs, and `holds` takes both states.
     OfChange {
         copy: fn(&dyn Any) -> Box<dyn Any>,
         holds: fn(&dyn Any, &dyn Any) -> bool,

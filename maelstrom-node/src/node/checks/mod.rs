@@ -43,13 +43,13 @@ pub(crate) struct Checks {
     /// The invariants of the node itself, followed by those of its parts.
     invariants: RefCell<Vec<Invariants>>,
     callbacks: RefCell<Vec<Immediate>>,
-    /// The handler whose check waits for these callbacks.
+    /// The name of the handler whose check is postponed until its callbacks have run.
     unchecked: Cell<Option<SmolStr>>,
     pub(crate) refusals: Option<Refusals>,
 }
 
 impl Checks {
-    /// Returns `None` if there is nothing to check.
+    /// Creates the checks that run after each handler of a node under test. Returns `None` if there is nothing to check.
     pub(crate) fn of(root: &Weak<Shared>, runtime: &Runtime, node: &Messages) -> Option<Box<Self>> {
         let rules = runtime.observed.rules.as_ref()?;
 
@@ -108,8 +108,8 @@ impl Checks {
         }
     }
 
-    /// Makes the current state the next `before`, since no handler is responsible for what a test has
-    /// changed.
+    /// Takes the node's current state as the `before` argument of the next invariant check, so that no handler is blamed for
+    /// changes that the test itself has made.
     pub(crate) fn accept_changes(&self, node: &mut dyn AnyNode) {
         for invariants in self.invariants.borrow_mut().iter_mut() {
             invariants.accept_changes(node);

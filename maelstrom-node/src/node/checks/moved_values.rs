@@ -63,7 +63,8 @@ impl Search<'_> {
         Some(if has_fixed_length { Move::WithinTuple } else { Move::WithinList })
     }
 
-    /// Compares the record with a copy that has another list at one place.
+    /// Returns whether the record, read as the field's type, stays equal if the list at the JSON pointer `pointer` is replaced by
+    /// `list`. Returns `None` if the two can't be compared.
     fn is_equal_with(&mut self, pointer: &str, list: &[Value]) -> Option<bool> {
         let mut copy = self.record.clone();
         *copy.pointer_mut(pointer)? = list.into();

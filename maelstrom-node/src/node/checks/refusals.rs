@@ -42,8 +42,8 @@ use crate::{
 pub(crate) struct Refusals {
     /// The definite error that the running handler has returned to a client.
     error: Cell<Option<ErrorCode>>,
-    /// What waiting handlers have changed, by the lines of their messages. A handler that is exempt from the
-    /// check has `None`. The backlog limits their number.
+    /// The old values of the data that each suspended handler has changed, by the input line of its message. The entry is `None`
+    /// if the handler is exempt from the check. The backlog limits the number of entries.
     waiting: RefCell<BTreeMap<u64, Option<OldValues>>>,
     /// Whether a field could not be saved, so that changes can no longer be attributed to a handler.
     has_lost_track: Cell<bool>,
@@ -104,7 +104,8 @@ fn has_peers(runtime: &Runtime) -> bool {
     identity.node_ids.iter().any(|node| *node != identity.id && node.role() == identity.id.role())
 }
 
-/// Whether the difference between two records makes a definite error wrong.
+/// Whether the difference between the stored values `old` and `new` is a real change, which a handler that returns a definite
+/// error must not make.
 fn is_change(
     shared: &Shared,
     node: &mut dyn AnyNode,

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use crate::{base::limits::shortened, storage::Json};
 
-/// Compares two records, of which `None` does not exist.
+/// Returns whether two stored values hold the same data, ignoring default values and the order of lists. `None` stands for a
+/// value that does not exist.
 pub fn is_same_data(one: Option<&Json>, other: Option<&Json>) -> bool {
     let content = |record: Option<&Json>| match record?.to_value().ok()? {
         // A map to `()` is a set, whose entries have nothing else to show.

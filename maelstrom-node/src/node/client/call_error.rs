@@ -98,7 +98,7 @@ impl<E: DeserializeOwned> From<Error> for CallError<E> {
     }
 }
 
-/// Lets `?` convert what it converts into an [`Error`].
+/// Implements the conversion of each listed error type into a `CallError`, by way of an [`Error`], so that `?` works on it.
 macro_rules! from_other {
     ($($(#[$doc:meta])* $source:ty),+) => {$(
         $(#[$doc])*
@@ -125,7 +125,7 @@ from_other!(
 );
 #[cfg(feature = "anyhow")]
 from_other!(
-    /// With the feature `anyhow`.
+    /// Converts into `CallError::Other`. Needs the feature `anyhow`.
     anyhow::Error
 );
 
@@ -144,7 +144,7 @@ impl<E: Serialize + Into<Error>> From<CallError<E>> for Error {
     }
 }
 
-/// Needs only `Debug` of the handler's error, so that `?` works in tests with a plain enum.
+/// Formats a handler's error with `Debug`, so that `?` works in tests with a plain enum that has no `Display`.
 impl<E: fmt::Debug> fmt::Display for CallError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -163,7 +163,8 @@ impl<E: fmt::Debug> std::error::Error for CallError<E> {
     }
 }
 
-/// Converts the error of a call to the node `from` into the caller's type, and logs if that can't read its detail.
+/// Converts the error of a call to the node `from` into the caller's error type. Logs a warning if the error's `detail` can't be
+/// deserialized.
 pub(super) fn convert_reply<E: From<Error>>(error: Error, runtime: &Runtime, from: &NodeId) -> E {
     if !error.fields().contains_key(DETAIL) {
         return error.into();

@@ -116,7 +116,7 @@ impl CallbackResult for Result<()> {
     }
 }
 
-/// For a callback whose body is `todo!()`.
+/// Accepts a callback that never returns, such as one whose body is `todo!()`.
 #[diagnostic::do_not_recommend]
 impl CallbackResult for ! {
     fn into_result(self) -> Result<()> {
@@ -137,7 +137,7 @@ pub trait OneWayMessage: Sized {
 
 impl OneWayMessage for () {}
 
-/// For a reliable message.
+/// Covers the client methods of reliable messages, which return a `Result<()>`.
 impl OneWayMessage for Result<()> {}
 
 /// The bound that words the error of [`OneWayMessage::on_reply`].

@@ -91,12 +91,12 @@ pub struct PeerHandle<'c, N, To> {
     node: PhantomData<fn() -> N>,
 }
 
-/// The node type that a handle was created for. The clients of its parts, modules and protocols can't know by
-/// themselves which of its handlers are reads.
+/// The message declarations of the atomic node type that a handle was created for. The clients of its parts, modules and
+/// protocols need them to find out which handlers are read-only.
 #[derive(Clone, Copy)]
 struct AtomicReceiver {
     messages: &'static Messages,
-    /// The length of the receiver's own prefix, which its `messages` lack.
+    /// The length of the receiver's own type prefix, which the types in `messages` do not include.
     prefix_len: usize,
 }
 

@@ -52,15 +52,15 @@ pub(crate) struct Request {
     payload: Result<Rc<[u8]>>,
     pub(super) timeout: Duration,
     pub(super) retries: u32,
-    /// Whether it has the keyed retries of `set_call_defaults`. Then time bounds its retries, a late reply counts, and the timeout grows so that
-    /// a slow service gets few copies.
+    /// Whether the request uses the `keyed_retries` of `set_call_defaults`. If so, its retries are limited by time, a late reply
+    /// to an earlier attempt is accepted, and the timeout grows so that a slow service gets few duplicates.
     is_adaptive: bool,
     pub(super) backoff: Backoff,
     pub(super) deadline: Option<Duration>,
     pub(super) is_read_only: bool,
     pub(super) key: Option<Key>,
-    /// Whether the receiver is known to have an `idempotency_ttl`. Only then is a generated key marked, since saved traces have the
-    /// bytes of other requests.
+    /// Whether the receiver is known to have an `idempotency_ttl`. Only then is a generated key marked as such on the wire, since
+    /// saved traces contain the exact bytes of the other requests.
     pub(super) is_for_retaining_node: bool,
 }
 
@@ -110,7 +110,7 @@ impl Request {
         Self { prefix: prefix.into(), ..self }
     }
 
-    /// Returns the guard for a call of this request.
+    /// Returns the guard that reports this request if its call is dropped without being sent.
     pub(super) fn unsent(&self) -> Unsent {
         let subject =
             self.payload.clone().map_or(Subject::Name("an unserializable request"), Subject::Payload);
@@ -134,7 +134,8 @@ impl Request {
         }
     }
 
-    /// Declares the request read-only if the receiver has a read for its type, after this prefix.
+    /// Marks the request as read-only if `receiver` has a read-only handler for its type. `prefix` is prepended to the type for
+    /// the look-up.
     pub(super) fn mark_if_read(&mut self, receiver: &Messages, prefix: &str) {
         self.is_read_only =
             self.kind().is_some_and(|kind| receiver.is_read(&format_smolstr!("{prefix}{kind}")));
@@ -171,7 +172,7 @@ impl Request {
         outcome.map_err(|error| error.with_origin(self.origin(to)))
     }
 
-    /// Returns the origin of this request's error. Only a failed call looks for its type.
+    /// Returns the request's type and receiver, to attach to its error. The type is looked up only once a call has failed.
     #[cold]
     fn origin(&self, to: NodeId) -> Option<Origin> {
         let kind = match self.kind() {
@@ -307,7 +308,8 @@ impl Request {
         outcome
     }
 
-    /// Returns the next reply to any attempt. One that is still open has timed out before, so the call already counts as indefinite.
+    /// Sends another attempt of an adaptive call, unless a reply has already arrived, and returns the next reply to any attempt.
+    /// The attempts in `open` have timed out before, so if there are any, the call already counts as indefinite.
     fn adaptive_attempt<'a>(
         &'a self,
         to: &'a NodeId,
@@ -356,8 +358,9 @@ fn is_transient(error: &Error) -> bool {
     matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
 }
 
-/// Awaits a future for at most `limit`, then returns the error "`problem` within `limit`". While the
-/// cluster is starting, the time counts from when requests can leave. The caller pins the future, or this one would hold it twice.
+/// Awaits a future for at most `limit`, then returns the error "`problem` within `limit`". While the cluster is starting, the
+/// time counts from when requests can be sent. The caller pins the future, since this function's own future would otherwise store
+/// it twice.
 pub(crate) async fn timeout<T>(
     runtime: &Rc<Runtime>,
     limit: Duration,

@@ -12,7 +12,8 @@ use crate::{
     shared_state::{Runtime, dropped::Dropped},
 };
 
-/// A guard within a call. If the generic calls implemented `Drop` themselves, their type arguments would have to outlive them.
+/// A guard that reports a request which is dropped without being sent. It is a separate type because, if the generic call types
+/// implemented `Drop` themselves, their type arguments would have to outlive them.
 pub(super) struct Unsent(Option<(Rc<Runtime>, Subject)>);
 
 pub(super) enum Subject {

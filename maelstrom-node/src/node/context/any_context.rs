@@ -60,15 +60,15 @@ pub(crate) struct Shared {
     pub(super) location: Location,
     /// What the types of the part's messages begin with.
     pub(super) prefix: String,
-    /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
-    /// change or replace it in between.
+    /// The state that spawned tasks get, if the handlers share it in an `Rc`. For the top-level node it is set only while tasks
+    /// run, since a test may change or replace the state in between.
     pub(crate) state: RefCell<Option<Weak<dyn Any>>>,
     /// The slot in which a `Handle` finds the node's state.
     pub(crate) place: Place,
 }
 
-/// The state that a node shares with its parts. The runtime can't have these, since they know the node's
-/// events, fields and parts.
+/// The state that a node shares with its parts. It can't be in the `Runtime`, since it depends on the node's events, fields and
+/// parts.
 pub(crate) struct WholeNode {
     /// The [`Shared`] of the node itself.
     pub(crate) root: Weak<Shared>,
@@ -271,12 +271,13 @@ impl AnyContext {
         heir
     }
 
-    /// Lets the owner reply to errors and panics, unless this context has replied when the guard is dropped.
+    /// Returns a guard that, when it is dropped, hands the request back to `owner` unless this context has replied. The owner can
+    /// then reply with the handler's error or panic.
     pub(crate) fn return_request_to<'c>(&'c self, owner: &'c Self) -> BorrowedRequest<'c> {
         BorrowedRequest { borrower: self, owner }
     }
 
-    /// Returns the own context of a part of this node.
+    /// Creates the shared state of one of this node's parts, and returns a context for that part, which belongs to no message.
     pub(crate) fn of_part(&self, part: &PartMessages, wrap: WrapEvent) -> Self {
         let outer = &*self.shared;
         let wrap_outer = self.wrap_event();

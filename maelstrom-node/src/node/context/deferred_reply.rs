@@ -129,7 +129,7 @@ enum State<T> {
 
 struct Completion<T> {
     result: Result<T, Error>,
-    /// Stands for the result in fingerprints.
+    /// Represents the result in the fingerprints (state hashes) of the model checker.
     kept: Option<KeptValue>,
     /// In an atomic node, whether the transaction that has completed the `Reply` was undone.
     is_undone: Option<Rc<Cell<bool>>>,
@@ -201,7 +201,7 @@ impl<T> Reply<T> {
         slot.state.set(State::Completed(Completion { result, kept, is_undone }));
     }
 
-    /// Returns a name for whoever gets the result, for fingerprints.
+    /// Returns a number that identifies the receiver of the result in the fingerprints (state hashes) of the model checker.
     fn receiver(&self) -> Option<u64> {
         let slot = self.0.as_ref()?;
 

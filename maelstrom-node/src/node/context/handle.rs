@@ -115,7 +115,7 @@ impl Place {
         Some(work(slot.try_borrow_mut().ok()?.as_deref_mut()?))
     }
 
-    /// Lets handles reach the cell of a part.
+    /// Stores a weak reference to the cell with a part's state, through which the part's handles reach that state.
     pub(super) fn keep(&self, cell: Rc<dyn Any>) {
         let Self::Part(slot) = self else { unreachable!("it is the context of a part") };
         slot.replace(Some(Rc::downgrade(&cell)));

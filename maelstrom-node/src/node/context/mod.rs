@@ -383,7 +383,8 @@ impl<N: Node> fmt::Debug for Context<N> {
 pub struct Rng<'c>(&'c Runtime);
 
 impl Rng<'_> {
-    /// Lets the model checker see a word of this many bits, and replace it.
+    /// Passes a random number of `bits` bits to the model checker, if one is running, which may replace it. Returns the number to
+    /// use.
     #[inline]
     fn observed(&self, word: u64, bits: u32) -> u64 {
         self.0.fingerprints().map_or(word, |fingerprints| fingerprints.draw(word, bits))

@@ -13,13 +13,14 @@ use crate::{
 /// A reply to a one-way message, which was dropped although the message's sender may be waiting for it.
 #[derive(Clone, Copy)]
 pub(super) enum MissedReply {
-    /// The node has a handler for its type.
+    /// The node itself has a handler for the reply's type, so the reply was certainly meant to be delivered.
     Certain,
     Possible,
 }
 
 impl AnyContext {
-    /// Reports what a `#[message]` has left unanswered, or has answered in vain.
+    /// Runs after a `#[message]` handler. Reports if the message was a request, which gets no reply, or if the handler has sent a
+    /// reply that was dropped.
     #[inline]
     pub(crate) fn one_way_handled(&self, kind: &'static str) {
         // A host gives a `msg_id` to one-way messages too, so that their errors reach the client.
@@ -34,7 +35,9 @@ impl AnyContext {
         }
     }
 
-    /// Examines a reply of the node's own code in a context that never had a request. A deferred reply has no payload yet.
+    /// Handles a reply that the node's code sends from a context that never had a request. Reports it at once if the context
+    /// belongs to no message, and otherwise records whether the sender may be waiting for it. `payload` is `None` for a deferred
+    /// reply.
     #[cold]
     pub(super) fn note_unrequested_reply(&self, messages: &Messages, payload: Option<WritePayload<'_>>) {
         let runtime = self.runtime();

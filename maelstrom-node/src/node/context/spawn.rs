@@ -131,7 +131,7 @@ where
     }
 }
 
-/// For these nodes, `spawn` is documented to return `()`.
+/// A task of a node whose handlers share it in an `Rc`. For such nodes, `spawn` is documented to return `()`.
 impl<N: Node, W> Work<N, Rc<N>> for W
 where
     W: AsyncFnOnce(Rc<N>, Context<N>) -> Result<()> + 'static,

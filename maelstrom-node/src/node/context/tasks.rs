@@ -61,8 +61,9 @@ impl<N: Node> Context<N> {
         Self::typed(self.any.detached())
     }
 
-    /// Runs the body of an `async` handler, which replies through the context that it is passed. It is polled at once,
-    /// and becomes a task only if it is pending. A message is refused before that if it could not wait.
+    /// Runs the body of an `async` handler, which replies through the context that it is passed. The body is polled at once, and
+    /// becomes a task only if it is pending. If the backlog of waiting handlers is full, a message is refused before its body
+    /// runs.
     #[doc(hidden)]
     pub fn run_async<W>(&self, name: &'static str, body: W)
     where
@@ -166,7 +167,7 @@ impl AnyContext {
         format!("handling `{}`", self.path_of_event(method))
     }
 
-    /// Returns the method of a timer or an event after the fields of its parts, as in `election.time_out`.
+    /// Returns the name of a timer's or an event's method, prefixed with the path of its part, as in `election.time_out`.
     fn path_of_event(&self, method: &str) -> String {
         if self.is_of_part() {
             format!("{}.{method}", self.part_path().replace('/', "."))

@@ -105,7 +105,8 @@ pub struct SchemaSource(
     #[cfg(feature = "schemars")] pub(super) Option<fn(&mut schemars::SchemaGenerator) -> schemars::Schema>,
 );
 
-/// Facts about `T`. rustc takes an inherent constant if its impl applies, and otherwise that of [`AnyType`].
+/// Provides compile-time facts about `T` by specialisation: rustc picks an inherent constant of this type if its impl applies to
+/// `T`, and otherwise the default in [`AnyType`].
 #[expect(missing_debug_implementations, reason = "it has no values")]
 pub struct TypeOf<T: ?Sized>(PhantomData<T>);
 

@@ -60,10 +60,10 @@ struct Entry {
     handled: &'static Handled,
     docs: Docs,
     is_peers_only: bool,
-    /// `None` if unknown fields are ignored.
+    /// The fields that the message may have, or `None` if unknown fields are ignored.
     #[cfg(feature = "schemars")]
     allowed_fields: Option<Vec<&'static str>>,
-    /// `None` if a flattened value gets all other fields.
+    /// The fields that a request over HTTP may have, or `None` if a flattened value gets all other fields.
     fields_over_http: Option<Vec<String>>,
 }
 

@@ -29,10 +29,11 @@ pub struct Parameter<'p, 'm> {
     pub parts: &'p [usize],
     /// The type of the message, without the prefixes of those parts.
     pub kind: &'p str,
-    /// The fields of the reply are numbered after the parameters, and are read as the typed client reads them.
+    /// The index of the parameter. The fields of the reply are numbered after the parameters, and are read as the typed client
+    /// reads them.
     pub index: usize,
-    /// A message with the field `value`. A `deserialize_with` function reads that, since it need not accept another deserializer.
-    /// Without it, the parameter's type reads instead.
+    /// A message whose field `value` is the input for a `deserialize_with` function, which may not accept the workbench's
+    /// deserializer. If `None`, the parameter's type is deserialized without that function.
     pub encoded: Option<&'p RawPayload<'m>>,
 }
 
@@ -191,7 +192,8 @@ impl Messages {
     }
 }
 
-/// Reads a `T`. For a type that can't be read rustc takes [`Unreadable`], so the node's decoding alone reports that mistake.
+/// Deserializes a parameter of type `T`. If `T` can't be deserialized, rustc falls back to [`Unreadable`], so that the mistake
+/// causes only one compile error, in the node's own decoding.
 #[expect(missing_debug_implementations, reason = "it has no values")]
 pub struct Plain<T: ?Sized>(PhantomData<T>);
 

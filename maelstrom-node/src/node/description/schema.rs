@@ -30,7 +30,7 @@ pub(super) struct Generators {
 /// The other fields of a message, which the schema of a flattened value has to allow.
 struct Neighbours<'n> {
     names: Vec<&'n str>,
-    /// Whether there are more, of another flattened value.
+    /// Whether the message may have further fields, which belong to another flattened value.
     is_open: bool,
 }
 
@@ -183,7 +183,7 @@ fn for_peers(mut body: Value) -> Value {
     body
 }
 
-/// Returns the schema of a body whose type none of these has.
+/// Returns the schema of a body whose `type` differs from that of each schema in `others`.
 fn undeclared_body(others: &[Value]) -> Value {
     let kinds: BTreeSet<&str> = others.iter().filter_map(|body| body["title"].as_str()).collect();
     let kind = json!({"type": "string", "not": {"enum": kinds}});

@@ -18,7 +18,7 @@ pub(super) const CATALOGS: &str = "$durable";
 /// The storage part that lists, for each other part, the removed fields whose data has no owner.
 pub(super) const OWNERLESS: &str = "$durable/ownerless";
 
-/// The keys of a catalog with moved fields.
+/// The JSON key of the list of fields, in a catalog that also lists moved fields. The next two constants are its other keys.
 const FIELDS: &str = "fields";
 const MOVED_VALUES: &str = "moved_values";
 const MOVED_MAPS: &str = "moved_maps";
@@ -40,7 +40,7 @@ pub(crate) struct Catalog {
     moved_maps: Names,
     /// The fields that had data when the catalog was read.
     pub(super) found: Vec<(String, Shape)>,
-    /// The [additions](crate::storage::Store::additions) until then.
+    /// The store's count of [additions](crate::storage::Store::additions) at the time when the catalog was read.
     pub(super) additions: u64,
 }
 

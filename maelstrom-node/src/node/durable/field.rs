@@ -41,8 +41,8 @@ pub trait Field {
     /// Stores the entries that were touched. Those that it fails to store stay touched.
     fn save(&mut self, records: &FieldRecords<'_>) -> Result<()>;
 
-    /// Rolls the field back: reloads the touched entries, and those that it had saved at these places before
-    /// the writes were undone.
+    /// Rolls the field back to what is stored. Reloads the touched entries, and the entries under the storage keys in `saved`,
+    /// whose writes have been undone.
     fn revert(&mut self, saved: &[&str], records: &FieldRecords<'_>) -> Result<()>;
 
     /// Decodes two of the field's records, and compares their values. Returns `None` if one can't be decoded.
@@ -72,7 +72,7 @@ pub trait MapField {
     /// Lets the next look-ups add only this many entries to each index.
     fn begin_index_slice(&mut self, _entries: usize) {}
 
-    /// Ends that limit, and returns whether an index needs another slice.
+    /// Removes the limit that `begin_index_slice` has set. Returns whether an index is still incomplete.
     fn end_index_slice(&mut self) -> bool {
         false
     }

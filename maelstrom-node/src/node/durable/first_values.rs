@@ -16,7 +16,8 @@ use crate::{
     storage::{FieldHome, Storage, Store},
 };
 
-/// Fails if `#[init]` has removed a field's data, and all that it has made is about to be replaced.
+/// Fails if `#[init]` has removed a field's stored data, and all the initial values that it may have made from that data are
+/// about to be replaced by stored values. The data would then be lost.
 pub(super) fn refuse_replaced(
     store: &Store,
     node: &Messages,

@@ -48,8 +48,9 @@ impl FoundFields {
         Ok(Self { catalogs, parts: FoundData::watch(store), part_list: PartList::read(store, node)? })
     }
 
-    /// Whether [`settle`](Self::settle) could refuse a start that raises no version. A renamed field of a `Merge` struct, and a return to a
-    /// replaced map, show only at the end of the start.
+    /// Whether [`settle`](Self::settle) could refuse this start even if it raises no version. This is a conservative estimate: a
+    /// renamed field of a `Merge` struct, or new data in a map that an upgrade had replaced, is detected only at the end of the
+    /// start.
     pub(crate) fn may_be_refused(&self, node: &Messages, store: &Store) -> bool {
         self.lacks_field_or_part_of(node)
             || self.part_list.lists_merge_fields()

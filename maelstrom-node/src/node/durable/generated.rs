@@ -193,7 +193,7 @@ pub const fn size_of_field<N, F>(_: fn(&mut N) -> &F) -> usize {
     size_of::<F>()
 }
 
-/// Stands for the value of a field, in code that never runs.
+/// A placeholder for the value of a field, in generated code that is only type-checked and never runs.
 pub fn listed_as_durable_or_volatile<F>() -> F {
     unreachable!("it is only compiled")
 }
@@ -204,7 +204,8 @@ pub fn due_event<N: Node, K: 'static>(key: Box<dyn Any>, event: fn(K) -> N::Even
     DueEvent(Box::new(event(*key.downcast().expect("the event takes the field's keys"))))
 }
 
-/// Lends timers whose event is in a module. Only the function that makes this event tells the type of their keys.
+/// Passes a field of timers to `work`, where the timers' event is declared in a module. The last argument, the function that
+/// makes this event, only lets rustc infer the key type.
 pub fn lend_timers<K, E>(field: &mut impl TimersField<K>, work: Work<'_>, _: fn(K) -> E) -> Result<()> {
     field.lend(work)
 }

@@ -28,7 +28,7 @@ pub struct Address {
 pub(crate) type OldValues = BTreeMap<Address, Option<Json>>;
 
 impl Address {
-    /// Returns the field after its parts: `ledger.accounts`.
+    /// Returns the field's name, prefixed with the path of its part, as in `ledger.accounts`.
     pub fn field(&self) -> String {
         let parts = self.part.split('/').filter(|part| !part.is_empty());
         parts.chain([self.field]).collect::<Vec<_>>().join(".")
@@ -54,7 +54,8 @@ impl Loaded {
 }
 
 impl Registry {
-    /// Saves the fields of a node that is not atomic within a step. Returns `None` after a failure, which the end of the step meets again.
+    /// Saves the fields of a non-atomic node before the end of the step, and returns the stored values that this overwrites.
+    /// Returns `None` if saving fails. The regular save at the end of the step then fails again.
     pub(crate) fn save_early(&self, runtime: &Runtime, node: &mut dyn Any) -> Option<OldValues> {
         let store = &runtime.store;
         let first_of_step = runtime.transactions.step_size.first_record.get();
@@ -94,7 +95,7 @@ impl Registry {
         group.with_field(slot, node, |field| field.are_equal(texts))?
     }
 
-    /// Returns `None` for a record that belongs to no field.
+    /// Returns the durable field and the storage key that a record changes, or `None` if the record belongs to no field.
     pub(crate) fn address_of(&self, record: &Record) -> Option<Address> {
         let (part, key) = part_and_key(record)?;
         let listed = self.groups.borrow().iter().find_map(|group| group.owner(part, key))?;

@@ -67,7 +67,8 @@ pub(crate) async fn load(
     Ok(Loaded(Group::new(part, node.name, slots, &runtime.store)))
 }
 
-/// Builds in slices the indexes that loading has left out, or that a `#[loaded]` has dropped. Otherwise the first save builds them at once.
+/// Builds the indexes that loading has left incomplete, or that `#[loaded]` has dropped, a limited number of entries per step. If
+/// the driver has set no such limit, does nothing, and the first save builds them all at once.
 pub(crate) async fn complete_indexes(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -> Result<()> {
     let Some(entries) = fields.entries_per_step.get() else { return Ok(()) };
 
@@ -100,7 +101,8 @@ fn save_within_start(fields: &Registry, runtime: &Runtime, node: &mut dyn Any) -
     fields.save_groups(&runtime.store, Some(node), first_record, false)
 }
 
-/// Fails if a durable value is in no listed field when `#[loaded]` has returned. A crash would lose it, whoever has it.
+/// Fails if a durable value exists outside of the fields in `durable(…)` when `#[loaded]` has returned. Such a value is not
+/// stored, so a crash would lose it.
 pub(crate) fn refuse_taken(parts: &Registry, own: Option<&mut Loaded>, state: &mut dyn Any) -> Result<()> {
     parts.follow_values_of_parts()?;
     if let Some(Loaded(group)) = own {
@@ -110,7 +112,8 @@ pub(crate) fn refuse_taken(parts: &Registry, own: Option<&mut Loaded>, state: &m
     Watch::first_unlisted_error().map_or(Ok(()), |unlisted_error| Err(Error::crash(unlisted_error)))
 }
 
-/// Fails if the field is [moved](super::former). Once it has data again, it no longer is.
+/// Fails if the catalog says that another version has [moved](super::former) the field's data away. If the field has data again,
+/// only clears that mark.
 fn refuse_moved(catalog: &mut Catalog, name: &str, shape: Shape, records: &FieldRecords<'_>) -> Result<()> {
     let was_moved = catalog.moved(shape).remove(name);
     if !was_moved || records.has_data() || catalog.has_found(name) {
@@ -213,7 +216,7 @@ fn save_all(field: &mut dyn Field, records: &FieldRecords<'_>) -> Result<()> {
     field.save(records)
 }
 
-/// Returns to the driver, whose next step is due at once.
+/// Yields to the driver, and continues in its next step, which is due at once.
 async fn next_step(runtime: &Runtime) {
     let mut has_waited = false;
 

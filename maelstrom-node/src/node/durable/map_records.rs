@@ -27,7 +27,7 @@ pub(super) struct Changes<K> {
     /// Each key as the map had it at its first touch. An equal key that replaces it may be written differently.
     touched: BTreeSet<K>,
     is_all_touched: bool,
-    /// The places of the keys that another version of their type has written differently.
+    /// The storage keys of the entries whose map keys were serialized differently by another version of the key type.
     old_places: BTreeMap<K, Arc<str>>,
     /// The cache of the map's indexes. The box fits into the padding of the map.
     pub(super) indexes: Box<Cache<K>>,
@@ -59,7 +59,7 @@ impl<K> Changes<K> {
         self.is_all_touched = self.tag.touch();
     }
 
-    /// Returns `None` if all keys are touched.
+    /// Returns the keys that may have changed since the last save, or `None` if the whole map is marked as changed.
     pub(super) fn touched_keys(&self) -> Option<Vec<K>>
     where
         K: Clone,

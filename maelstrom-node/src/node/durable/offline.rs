@@ -62,7 +62,8 @@ pub fn running_time(data: &Snapshot) -> Duration {
     read_running_time(&Store::new(data.clone(), None))
 }
 
-/// Returns the records that prepare `data` for the contents of these fields, which are pairs of a part and a name.
+/// Returns the records to apply to `data` before the contents of `fields` are added to it. Each field is a pair of a part and a
+/// name.
 ///
 /// A part without data gets the program's version, or else its new contents would be migrated. And each field
 /// is listed, or else an empty map would get its initial values.

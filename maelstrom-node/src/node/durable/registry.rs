@@ -43,10 +43,10 @@ pub(crate) struct Registry {
     pub(super) groups: RefCell<Vec<Group>>,
     /// The number of the first record since the fields were last saved. An atomic node saves them several times in a step.
     pub(super) first_unsaved: Cell<u64>,
-    /// The number of the first record that waiters have not been told of.
+    /// The number of the first storage record that has not been checked yet against the entries that waiting handlers watch.
     pub(super) first_unwatched: Cell<u64>,
     pub(crate) schedule: Schedule,
-    /// What the durable gossiped fields have reported during the start.
+    /// The names of the `Merge` struct fields within each durable gossiped field, collected while the node starts.
     pub(crate) merge_fields: RefCell<Vec<MergeFields>>,
     /// How many entries a start decodes before it returns to the driver. By default it decodes all.
     pub(crate) entries_per_step: Cell<Option<NonZeroUsize>>,
@@ -104,7 +104,7 @@ impl Registry {
         names
     }
 
-    /// Returns the shape of the field that is stored under a name, if there is one.
+    /// Returns how the field with this part and stored name is stored (as a value or as a map), if there is such a field.
     pub(super) fn shape_of(&self, part: &str, name: &str) -> Option<Shape> {
         let groups = self.groups.borrow();
         let mut slots = groups.iter().filter(|group| group.part == part).flat_map(|group| &group.slots);
@@ -112,7 +112,8 @@ impl Registry {
         slots.find(|slot| slot.listed.name == name).map(|slot| slot.shape)
     }
 
-    /// Makes the storage equal to all fields, after a step whose records begin with this number.
+    /// Writes the changes of all durable fields to the storage. `first_record` is the number of the first storage record of this
+    /// step.
     pub(crate) fn save(&self, store: &Store, node: Option<&mut dyn Any>, first_record: u64) -> Result<()> {
         // A start in slices builds the indexes of its parts at its end.
         let builds_indexes = node.is_some() || self.entries_per_step.get().is_none();
@@ -145,7 +146,8 @@ impl Registry {
         Ok(())
     }
 
-    /// Makes all fields equal to the storage. They had `saved` these records, which were taken back.
+    /// Rolls all durable fields back to what is stored. `saved` are the records that the fields had written, and that have been
+    /// undone.
     pub(crate) fn revert(&self, store: &Store, node: &mut dyn Any, saved: &[Record]) -> Result<()> {
         self.first_unsaved.set(store.next_record());
 
@@ -161,7 +163,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Lets each field of the parts [follow](follow_values) its value.
+    /// Detects the durable fields of the parts whose value was replaced, and makes each [follow](follow_values) its new value.
     pub(super) fn follow_values_of_parts(&self) -> Result<()> {
         for Group { part, slots, state, .. } in self.groups.borrow_mut().iter_mut() {
             lend_state(part, state.as_ref(), None, &mut |state| follow_values(slots, state))?;
@@ -184,7 +186,7 @@ impl Registry {
         Ok(has_more)
     }
 
-    /// Whether there are fields, and their values determine their records.
+    /// Whether the node has durable fields, and the stored records of each are fully determined by its value in memory.
     pub(crate) fn is_mirrored(&self) -> bool {
         let groups = self.groups.borrow();
         !groups.is_empty()
@@ -300,7 +302,8 @@ impl Slot {
         self.listed.with(state, |field| Ok(field.as_map().expect(IS_MAP).end_index_slice()))
     }
 
-    /// Lets `work` remove the differences between the field and its records.
+    /// Calls `work`, which saves or reverts the field. If the field's value was replaced, first marks all of the new value as
+    /// changed.
     #[inline]
     fn reconcile(
         &mut self,
@@ -323,8 +326,8 @@ impl Slot {
     }
 }
 
-/// Makes the value that is now in each field the stored one, and notes any previous value that still exists.
-/// It writes nothing.
+/// Detects the fields whose value was replaced, and makes the new value the one that will be stored. A previous value that still
+/// exists is tracked as being in no field. Writes nothing to the storage.
 pub(super) fn follow_values(slots: &mut [Slot], state: &mut dyn Any) -> Result<()> {
     slots.iter_mut().try_for_each(|slot| slot.reconcile(state, |_, _| Ok(())))
 }
@@ -359,7 +362,8 @@ pub(super) fn part_and_key(record: &Record) -> Option<(&str, &str)> {
     }
 }
 
-/// Fails if the node keeps one of these values outside of its listed fields. If a task or a test may have it, that is only logged.
+/// Fails if one of the durable values in `noted` still exists but is in no field listed in `durable(…)`, and so would not be
+/// stored. With `may_be_elsewhere`, a task or a test may own the value, so this is only logged.
 #[cold]
 pub(crate) fn refuse_unlisted(runtime: &Runtime, noted: &[Noted], may_be_elsewhere: bool) -> Result<()> {
     let Some(unlisted_error) = noted.iter().find_map(Noted::unlisted_error) else { return Ok(()) };

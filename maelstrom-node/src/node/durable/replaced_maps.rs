@@ -14,10 +14,10 @@ use crate::{
     storage::{FieldData, Storage, Store},
 };
 
-/// The part of the storage that has a [`List`] under the name of each other part.
+/// The storage part that holds a [`List`] of replaced maps for each other part, under that part's name.
 const REPLACED: &str = "$durable/replaced";
 
-/// For each dropped map, the part and the name of each field that was added.
+/// For each map that an upgrade has dropped, the part and the name of each field that the same upgrade has added.
 type List = BTreeMap<String, Vec<(String, String)>>;
 
 /// Returns whether any map has been replaced.
@@ -25,7 +25,7 @@ pub(super) fn exist(store: &Store) -> bool {
     !Storage::new(store).part(REPLACED).keys().is_empty()
 }
 
-/// Returns a field of this program that has replaced a map.
+/// Returns a field of this program that was added by the upgrade which dropped `map`, and so may be that map under a new name.
 pub(super) fn replacement_of(map: &FieldData, registry: &Registry, store: &Store) -> Option<DataName> {
     let list: List = Storage::new(store).part(REPLACED).get(&map.part).ok()??;
     first_declared(list.get(&map.name)?, registry)

@@ -10,8 +10,8 @@ use std::{
 };
 
 thread_local! {
-    /// How many of the last `NOTED` belong to the innermost [`Watch`], or `None` without one. A node without durable values
-    /// touches nothing else.
+    /// The number of entries at the end of `NOTED` that belong to the innermost [`Watch`], or `None` if no watch is active. This
+    /// is the only thread-local here that a node without durable values accesses.
     static COUNT: Cell<Option<usize>> = const { Cell::new(None) };
     static NOTED: RefCell<Vec<Noted>> = const { RefCell::new(Vec::new()) };
 }
@@ -20,11 +20,11 @@ thread_local! {
 #[derive(Debug)]
 pub struct Tag(Rc<Label>);
 
-/// Refers to a value until that is dropped, or [adopted](Tag::adopt) by a field.
+/// A weak reference to a durable value. It is valid until the value is dropped, or [adopted](Tag::adopt) by a field.
 #[derive(Clone, Default)]
 pub(crate) struct Noted(Weak<Label>);
 
-/// Collects the values that this thread makes, or changes for the first time.
+/// A guard that collects the durable values that this thread creates, or changes for the first time, while the guard exists.
 pub(crate) struct Watch {
     outer_count: Option<usize>,
 }
@@ -53,12 +53,13 @@ impl Tag {
         tag
     }
 
-    /// Returns a tag that is noted only at its first change. A caller that gets a field as a reply does not mean to store it.
+    /// Returns the tag of a deserialized value. A `Watch` collects the value only at its first change, since a caller that
+    /// receives a durable value in a reply does not mean to store it.
     pub(super) fn of_decoded<T>() -> Self {
         Self::with_status(type_name::<T>(), Status::Unseen)
     }
 
-    /// Returns the tag of a clone, which is noted now and again at its first change.
+    /// Returns the tag for a clone of the value. The current `Watch` collects the clone now, and again at its first change.
     pub(super) fn of_clone(&self) -> Self {
         let tag = Self::with_status(self.0.type_name, Status::Unseen);
 
@@ -83,7 +84,7 @@ impl Tag {
         status == Status::Stored
     }
 
-    /// Whether this is the value that was noted.
+    /// Whether `noted` refers to the value that has this tag.
     #[inline]
     pub(super) fn is(&self, noted: &Noted) -> bool {
         Rc::as_ptr(&self.0) == noted.0.as_ptr()
@@ -106,7 +107,7 @@ impl Tag {
 }
 
 impl Noted {
-    /// Notes that the value has left its field, like one that is made now.
+    /// Records that the value has left its field. If it still exists, the current `Watch` collects it like a newly created value.
     pub(super) fn release(self) {
         if let Some(label) = self.0.upgrade() {
             Tag(label).note();

@@ -32,7 +32,8 @@ struct Entry<K> {
 }
 
 impl Registry {
-    /// Returns `None` if the map was in no field at the last save.
+    /// Returns a handle with which a waiting handler can watch the entry `key` of a durable map for writes. Returns `None` if the
+    /// map was in no field at the last save.
     pub(crate) fn watched_entry<K: Key, V>(
         &self,
         map: &DurableMap<K, V>,

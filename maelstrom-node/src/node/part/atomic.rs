@@ -62,7 +62,8 @@ impl PartMessages {
     }
 }
 
-/// Fails unless a part agrees with its owner. Each is written for one rule about failed handlers, and they share their transactions.
+/// Fails unless a part and its owner are either both `atomic` or both not. They share their transactions, and the code of each
+/// relies on whether failed handlers are rolled back.
 #[track_caller]
 pub(super) const fn check(owner: &Messages, part: &PartMessages) {
     if !matches!(part.kind, PartKind::Node | PartKind::Extended) || owner.is_atomic == part.messages.is_atomic

@@ -17,7 +17,8 @@ use crate::{
 /// The handlers of a node in the block `B`. Like [`Node`], without what a node has only once.
 #[allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code calls it")]
 pub trait Handlers<B>: Node {
-    /// [`Node::State`], or another type if only this or only the other block has `async` handlers with `&self`.
+    /// The state that this block's handlers get. It is [`Node::State`], unless only one of this block and the node's main block
+    /// has `async` handlers with `&self`.
     type State: NodeState<Self>;
     /// [`Node::Event`], unless the node keeps this block's events in a separate enum.
     type Event: 'static;
@@ -89,7 +90,8 @@ impl<N> OwnedState<N> for N {
     }
 }
 
-/// This is a mistake. The block reports it, because only its macro knows which handler has to change.
+/// The invalid case of a block that needs a shared node (`Rc<N>`), while the node is not shared. The impl exists so that the
+/// block reports the error instead, because only its macro knows which handler has to change.
 impl<N> OwnedState<std::rc::Rc<N>> for N {
     fn same(&mut self) -> &mut std::rc::Rc<N> {
         unreachable!("a constant of the block fails to compile")

@@ -6,7 +6,7 @@
 use super::Member;
 use crate::base::error::{Error, Result};
 
-/// Each part of a node, with its own parts.
+/// The tree of an atomic node's parts, which keeps them alive so that a handler that replaces a part can be rolled back.
 #[derive(Default)]
 pub(crate) struct KeptParts(Vec<(Box<dyn Member>, Self)>);
 
@@ -31,7 +31,8 @@ impl KeptParts {
         self.0.iter().any(|(part, inner)| part.is_dropped() || inner.has_replaced())
     }
 
-    /// Lets the values that are now in the fields refer to the running parts.
+    /// Reconnects the `Part` values that are now in the node's fields to the running parts, in case a failed handler has replaced
+    /// them.
     pub(crate) fn restore(&mut self, present: Vec<Box<dyn Member>>) {
         for ((kept, inner), present) in self.0.iter_mut().zip(present) {
             present.take_over(&**kept);

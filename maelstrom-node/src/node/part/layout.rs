@@ -8,7 +8,7 @@ use super::{
     text::{Text, is_equal},
 };
 
-/// The names of a node or a part. They have the form `outer/inner`, and are empty at the top.
+/// The path and the storage names of a node or a part. Each has the form `outer/inner`, and is empty for the top-level node.
 pub(crate) struct Location {
     /// The fields that lead to it.
     pub(crate) path: String,
@@ -40,7 +40,8 @@ impl Location {
     }
 }
 
-/// Fails if the owner of `part` would move aside to where another extension has its data.
+/// Fails if `part` is in `extends(…)`, and itself extends a field of the same name, at any depth. Both extending nodes would then
+/// store their data under the same name.
 #[track_caller]
 pub(super) const fn check(part: &PartMessages) {
     let mut messages = part.messages;

@@ -13,14 +13,14 @@ use crate::{
     storage::{Json, Record, Snapshot, Storage, Store},
 };
 
-/// The part of the storage that has the list, under an empty key.
+/// The storage part that holds the list of the node's parts, under an empty key.
 const PARTS: &str = "$durable/parts";
 
-/// The status of a name that belongs to a current part.
+/// The status in the stored list of a name that belongs to a current part.
 const PART: &str = "part";
 const GOSSIP: &str = "gossip";
 const MERGE_FIELD: &str = "field";
-/// The status of a name that a successful start no longer had.
+/// The status in the stored list of a name that the program no longer had at a later successful start.
 const FORMER: &str = "former";
 
 struct Declared {
@@ -38,10 +38,12 @@ pub(crate) struct MergeFields {
 }
 
 pub(crate) struct PartList {
-    /// `None` if no program with parts has run, or none that keeps this list.
+    /// The stored list, which maps each name to its status. `None` if no program with parts has run on this data, or only
+    /// programs that do not store the list.
     stored: Option<BTreeMap<String, String>>,
     declared: Vec<Declared>,
-    /// Empty until the gossiped fields have started, since only they know their types.
+    /// The fields of the `Merge` structs in the durable gossiped fields. Empty until those have started, since only they know
+    /// their types.
     pub(crate) merge_fields: Vec<MergeFields>,
 }
 
@@ -72,7 +74,7 @@ impl PartList {
         self.declared.iter().filter(is_new).map(|part| (part.storage.as_str(), part.is_durable_gossip))
     }
 
-    /// Whether this data is that of a part or a durable gossiped field, which the last start has had.
+    /// Whether the data stored under `name` belonged to a part or a durable gossiped field at the previous start.
     pub(crate) fn was_in_use(&self, name: &str, data: &Snapshot, begins_gossip: bool) -> bool {
         // A gossiped field keeps its state in a log. Any other data only names its peers.
         let has_log = !data.log().is_empty();
@@ -86,7 +88,8 @@ impl PartList {
         }
     }
 
-    /// Returns the part and the name of a `Merge` field that no earlier start has had. Without a list of its part's fields, none is new.
+    /// Returns the part and the name of a `Merge` field that is new at this start. If the stored list has no fields of a part,
+    /// none of that part's fields counts as new.
     pub(crate) fn new_merge_field(&self) -> Option<(&str, &str)> {
         self.merge_fields.iter().filter(|fields| self.has_fields_of(&fields.part)).find_map(|fields| {
             let name = fields.declared.iter().find(|name| self.listing_of(&fields.part, name).is_none())?;
@@ -94,7 +97,8 @@ impl PartList {
         })
     }
 
-    /// Returns the part and the name of a `Merge` field with data, which the last start has had and this program lacks.
+    /// Returns the part and the name of a `Merge` field that has stored data and existed at the previous start, but that this
+    /// program lacks.
     pub(crate) fn abandoned_merge_field(&self) -> Option<(&str, &str)> {
         self.merge_fields.iter().find_map(|MergeFields { part, unknown, .. }| {
             let name = unknown.iter().find(|name| self.listing_of(part, name) == Some(MERGE_FIELD))?;
@@ -102,7 +106,7 @@ impl PartList {
         })
     }
 
-    /// Stores the list, or lets it come with the first record of an empty storage.
+    /// Stores the updated list of parts. If the storage is empty, defers the write until the node stores its first record.
     pub(crate) fn write(&self, store: &Store) -> Result<()> {
         let list = self.updated();
         if list.is_empty() {
@@ -142,7 +146,8 @@ impl PartList {
     }
 }
 
-/// Adds a node and its parts. The storage without a name is never new, and never left behind.
+/// Appends the storage names of a node and its parts to `declared`. Skips the unnamed top-level storage, which is never new and
+/// never abandoned.
 fn declare(
     node: &Messages,
     location: &Location,

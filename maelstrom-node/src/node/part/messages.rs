@@ -64,11 +64,12 @@ pub struct Messages {
     pub loaded: Option<LoadedHook>,
     /// The `#[invariant]` methods of the node itself.
     pub invariants: &'static [Invariant],
-    /// The size of the node. It is zero if rustc has checked that the annotation lists all fields.
+    /// The size of the node's type, which is used to detect fields that the annotation does not list. It is zero if rustc has
+    /// checked that the annotation lists all fields.
     pub unchecked_size: usize,
     /// The messages of the node that it replicates.
     pub wrapped: Option<&'static Messages>,
-    /// Makes that node from this node's configuration.
+    /// Creates the replicated node that `wrapped` describes, from this node's configuration.
     pub make_wrapped: Option<MakeNode>,
 }
 
@@ -201,8 +202,8 @@ impl Messages {
         !self.invariants.is_empty() || self.parts.iter().any(|part| part.messages.has_invariant_anywhere())
     }
 
-    /// Returns the index of the part that handles messages of this type: one that has a handler, or else a `#[fallback]`,
-    /// that with the longest prefix.
+    /// Returns the index of the part that handles messages of this type. A part with a handler for the type comes first.
+    /// Otherwise, among the parts with a matching `#[fallback]`, the one with the longest prefix is chosen.
     pub fn part_for(&self, kind: &str) -> Option<usize> {
         // A part has it too if the node overrides it.
         if self.handled.iter().any(|handled| handled.message.kind == kind) {
@@ -330,7 +331,8 @@ impl PartMessages {
     }
 }
 
-/// Fails if `part` handles one of `messages`, which are those of an earlier part, or else of the owner.
+/// Fails if `part` handles a message type that `messages` also handles. `messages` belongs to the part `earlier`, or to the owner
+/// if that is `None`.
 #[track_caller]
 const fn check_pair(earlier: Option<&PartMessages>, messages: &Messages, part: &PartMessages) {
     let (other, prefix) = match earlier {
@@ -367,7 +369,8 @@ const fn check_pair(earlier: Option<&PartMessages>, messages: &Messages, part: &
     text.fail()
 }
 
-/// Fails if `part` is a protocol whose method has the name of one in `messages`, which are those of the same node.
+/// Fails if `part` is a protocol, and one of its methods has the same name as a handler in `messages`, which belongs to the same
+/// node.
 #[track_caller]
 const fn check_methods(other: &Text, messages: &Messages, part: &PartMessages) {
     let mut rest = part.messages.handled;
@@ -383,7 +386,8 @@ const fn check_methods(other: &Text, messages: &Messages, part: &PartMessages) {
     }
 }
 
-/// Returns a type that a node and a part handle. The types of the node begin with `prefix`.
+/// Returns a message type that both `messages` and `part` handle, if there is one. `prefix` is prepended to the types in
+/// `messages`.
 const fn common_type(prefix: &Text, messages: &Messages, part: &PartMessages) -> Option<Text> {
     let mut i = 0;
     while i < messages.handled.len() {

@@ -160,7 +160,8 @@ impl<P: Node> Part<P> {
         })
     }
 
-    /// Handles a message of the owner. Not a method, because it would hide one of the part.
+    /// Handles a message that the owner has routed to this part. It is an associated function, because a method would shadow a
+    /// method of the same name on the part's node.
     #[doc(hidden)]
     pub fn receive<N: Node>(part: &Self, ctx: &Context<N>, message: &mut RawMessage<'_>) -> Result<()> {
         let running = part.running();

@@ -81,8 +81,8 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
     }
 }
 
-/// Fails if the message `own` takes a field of the `original`, but not under each name that callers send. It may plainly leave
-/// the field out.
+/// Fails if the overriding message `own` takes the field `sent` of the `original` message, but not under every name and alias
+/// that callers may send. Leaving the field out entirely is allowed.
 ///
 /// Only a loss that the names prove is refused. What a type, an encoding or a flattened value reads is not known here.
 #[track_caller]
@@ -103,7 +103,8 @@ const fn check_field(callers: &Text, sent: &Field, original: &Shape, own: &Shape
     }
 }
 
-/// Returns the field of `own` that stands for one of the `original`: by its name on the wire, or else in Rust.
+/// Returns the field of `own` that corresponds to the field `sent` of `original`. Fields are matched by their names on the wire,
+/// or else by their names in Rust.
 const fn counterpart(own: &Shape, sent: &Field, original: &Shape) -> Option<&'static Field> {
     if let Some(field) = reader(own, sent.name) {
         return Some(field);

@@ -136,7 +136,8 @@ pub(crate) trait Member: Any {
         false
     }
 
-    /// Becomes the running part that was in the same field, unless it has started itself.
+    /// Makes this value refer to the running part `_earlier`, which was in the same field before. Does nothing if this part has
+    /// started.
     fn take_over(&self, _earlier: &dyn Member) {}
 
     fn status(&self) -> Option<String> {
@@ -160,7 +161,7 @@ impl<N: Handlers<B>, B: 'static> Member for OtherBlock<N, B> {
 }
 
 impl<N: Node> BoundPart<N> {
-    /// Returns another block of handlers. `event` makes one of the node's events.
+    /// Returns the node's block of handlers `B`, wrapped as a part. `event` converts an event of the block into one of the node.
     pub fn handlers<B: 'static>(event: fn(<N as Handlers<B>>::Event) -> <N as Node>::Event) -> Self
     where
         N: Handlers<B>,
@@ -175,7 +176,7 @@ struct Binding<P: Node> {
 }
 
 impl<P: Node> Part<P> {
-    /// Returns the part for its owner. `event` makes one of the owner's events.
+    /// Returns a type-erased handle of the part, for its owner `N`. `event` converts an event of the part into one of the owner.
     #[doc(hidden)]
     pub fn bind<N: Node>(part: &Self, event: fn(P::Event) -> N::Event) -> BoundPart<N> {
         let binding = Binding { part: Self(Rc::clone(&part.0)), wrap: without_types(event) };

@@ -28,7 +28,8 @@ impl FoundData {
         self.0.is_empty()
     }
 
-    /// Returns what nobody has claimed, once all parts have started. A start claims data by reading or removing it.
+    /// Returns the names of the stored parts whose data has no owner, once all parts have started. Data that the start has read
+    /// or removed does not count.
     pub(crate) fn ownerless(&self, messages: &Messages, runtime: &Runtime) -> BTreeSet<String> {
         let mut unclaimed = &runtime.store.take_unread_parts() & &stored_names(&runtime.store);
 
@@ -102,7 +103,7 @@ impl FoundData {
     }
 }
 
-/// Leaves out the runtime's own names, which begin with `$`.
+/// Returns the names of the storage parts that have data, except the runtime's own, which begin with `$`.
 fn stored_names(store: &Store) -> BTreeSet<String> {
     store.snapshot().names_in_use().filter(|name| !name.starts_with('$')).map(str::to_owned).collect()
 }

@@ -8,7 +8,8 @@ use std::{
 
 /// The state of a node of type `N`: the node itself, or an [`Rc`] of it if handlers share it.
 pub trait NodeState<N>: Borrow<N> + 'static {
-    /// `N`. Of a type that is not a node, it is an error, for which rustc reports no further ones.
+    /// The node type `N`. If `N` is not a node, this type fails to resolve, and rustc then suppresses the errors that would
+    /// follow from it.
     #[doc(hidden)]
     type Node;
 

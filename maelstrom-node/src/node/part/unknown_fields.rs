@@ -119,7 +119,8 @@ impl Messages {
         known
     }
 
-    /// Returns whether the type has a handler.
+    /// Adds to `known` the fields that the node's and its parts' handlers for the type `kind` declare. Returns whether there is
+    /// such a handler.
     fn add_known(&self, kind: &str, known: &mut Known) -> bool {
         let own = self.own(kind);
         if let Some(handled) = own {

@@ -76,7 +76,8 @@ impl<P: Node> AnyPart for Inner<P> {
 }
 
 impl UnstartedGossip {
-    /// Notes a new field. It is reported if the result still exists when its node has started.
+    /// Registers a new `Gossip` field, and returns a marker for it to hold. If the marker still exists when the node has started,
+    /// a warning says that the field was never started.
     pub fn note(state: &'static str) -> Rc<Self> {
         let field = Rc::new(Self(state));
         MadeParts::note(Rc::<Self>::downgrade(&field));

@@ -29,7 +29,7 @@ use crate::{
 
 /// The part of a [`Protocol`] that users do not need.
 pub trait Declares {
-    /// What the handle within its client is for. Unlike `dyn Kv`, it has a size.
+    /// The receiver type of the `PeerHandle` within the protocol's client. It stands in for `dyn Kv`, which is not `Sized`.
     type Receiver;
 
     const DECLARED: &'static Messages;
@@ -39,7 +39,8 @@ pub trait Declares {
     }
 }
 
-/// The client of a node that lists the protocol `P`. Its name is all that rustc lets us say about a call through a bound or a `dyn`.
+/// Implemented by the client of a node that lists the protocol `P`. The trait's name is a sentence because it is the only text
+/// that rustc shows when a protocol's method is called through a bound or a `dyn`.
 #[allow(non_camel_case_types, reason = "it is a sentence")]
 pub trait is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
     'c,
@@ -100,7 +101,8 @@ pub fn from_reply<P>(body: &[u8], read: Read<P>) -> Result<P> {
     read_body(body, read).map_err(|error| Error::crash(format_args!("invalid reply: {}", error.text())))?
 }
 
-/// The inner error is a valid error reply.
+/// Deserializes a body as a message or a reply of the protocol. Returns `Ok(Err(…))` for a valid error reply, and `Err` for a
+/// body that is malformed or has an unknown type.
 fn read_body<P>(body: &[u8], read: Read<P>) -> Result<Result<P>> {
     let payload: RawPayload<'_> = serde_json::from_slice(body)?;
 

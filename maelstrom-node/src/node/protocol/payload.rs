@@ -14,8 +14,8 @@ use crate::{
     node::part::Messages,
 };
 
-/// Reads a value that a handler has returned. rustc takes an inherent function if `T` can be deserialized, and otherwise that of
-/// [`Unreadable`].
+/// Deserializes the return value of a handler. rustc picks an inherent function of this type if `T` can be deserialized, and
+/// otherwise the fallback in [`Unreadable`].
 #[expect(missing_debug_implementations, reason = "it has no values")]
 pub struct Returned<T>(PhantomData<T>);
 

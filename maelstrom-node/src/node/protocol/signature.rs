@@ -8,7 +8,8 @@ use std::marker::PhantomData;
 /// A protocol whose method with this number takes the tuple `A`, and returns `R`.
 pub trait Signature<const METHOD: u64, A, R> {}
 
-/// Keeps rustc from listing all signatures. Under `no_implicit_prelude`, generated code could not say that itself.
+/// A wrapper of `Signature` for use in bounds, which keeps rustc from listing all signatures in an error. Generated code can't
+/// use the attribute for that itself, since it may be under `no_implicit_prelude`.
 #[diagnostic::on_unimplemented(
     message = "the protocol has no method of this name",
     label = "correct the name, or move the method to the node's own block"
@@ -43,7 +44,8 @@ impl<A, R> Declared<A, R> {
     pub fn require<Parameters: SameParameters<A>, Returned: SameReturnType<R>>(self) {}
 }
 
-/// rustc infers `A` and `R`, since a protocol has one signature for each number.
+/// Returns a marker with the parameter types `A` and the return type `R` of the protocol's method `METHOD`. rustc infers both,
+/// since a protocol has one signature for each method number.
 pub fn declared<P: HasMethod<METHOD, A, R> + ?Sized, const METHOD: u64, A, R>() -> Declared<A, R> {
     Declared(PhantomData)
 }

@@ -75,7 +75,8 @@ impl<'j> Reader<'j> {
         hash(b'[', chain, &[])
     }
 
-    /// Returns `None` if a name can't be decoded.
+    /// Consumes an object, and returns a hash that ignores the order of its fields. Returns `None` if a field's name can't be
+    /// decoded.
     fn object(&mut self, depth: usize) -> Option<u64> {
         // The fields' hashes are added up, so that their order does not matter.
         let mut sum = Some(0_u64);
@@ -91,7 +92,7 @@ impl<'j> Reader<'j> {
         Some(hash(b'{', sum?, &[]))
     }
 
-    /// Returns `None` if the string has half of a surrogate pair.
+    /// Consumes a string, and returns its decoded content. Returns `None` if the string has half of a surrogate pair.
     fn string(&mut self) -> Option<Cow<'j, str>> {
         let start = self.at;
         self.skip_string();

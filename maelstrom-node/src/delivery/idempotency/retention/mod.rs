@@ -14,7 +14,8 @@ use std::{collections::BTreeSet, time::Duration};
 use super::period::save_interval;
 use crate::{base::error::Result, storage::Storage};
 
-/// Expiries are rounded up so that a search for a key tries only about this many.
+/// The approximate number of distinct expiry times within one `idempotency_ttl`. Expiry times are rounded up to limit their
+/// number, because looking up a key has to try each of them as a prefix.
 const EXPIRIES_PER_TTL: u64 = 16;
 
 /// The key of the running time in the header.

@@ -22,7 +22,7 @@ const KEYS: usize = 6;
 const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_hours(24);
 
-/// The program without the option.
+/// The version of the test node that has no `idempotency_ttl`.
 #[derive(Default)]
 struct Till;
 

@@ -21,7 +21,7 @@ use std::{
 use super::{Key, REFUSALS};
 use crate::base::error::{Error, ErrorCode};
 
-/// After a service has refused numbered keys, a caller makes plain ones for this long.
+/// The time for which a caller falls back to plain idempotency keys after a service has refused a numbered key.
 const PLAIN_TIME: Duration = Duration::from_secs(10);
 
 /// The sessions of one caller.
@@ -50,7 +50,8 @@ impl Sessions {
         Some(self.idle.borrow_mut().pop().unwrap_or_else(|| Session { name: new_name(), number: 0 }))
     }
 
-    /// Ends a call that has taken a session. The call has dropped that session if its key had to take the plain form.
+    /// Ends a call that has taken a session, and makes the session available again unless the handler may still run. `session` is
+    /// `None` if the call had to fall back to a plain key.
     pub fn end_call(&self, now: Duration, session: Option<Session>, error: Option<&Error>) {
         // After a timeout or a refusal the handler may still run, so its entry has to stay.
         let is_answered =

@@ -92,7 +92,8 @@ struct World {
     calls: usize,
     open: BTreeSet<usize>,
     results: Rc<RefCell<BTreeMap<usize, Result<usize>>>>,
-    /// The calls that have failed for certain. A restore voids what the node has said to all before `first_binding`.
+    /// The calls that got a definite error. A restore from a backup invalidates the node's replies to all calls before
+    /// `first_binding`.
     failed: BTreeSet<usize>,
     first_binding: usize,
     successes: usize,

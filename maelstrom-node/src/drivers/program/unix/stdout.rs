@@ -16,7 +16,7 @@ pub(crate) fn take_stdout() -> io::Result<File> {
     Ok(stdout.into())
 }
 
-/// Blocks even if another process that shares the descriptor has set `O_NONBLOCK`.
+/// Writes all bytes to stdout. Blocks even if another process that shares the descriptor has set `O_NONBLOCK`.
 pub(crate) fn write_all(stdout: &File, mut bytes: &[u8]) -> io::Result<()> {
     while !bytes.is_empty() {
         match write(stdout, bytes) {

@@ -18,7 +18,8 @@ struct ActivityFile {
     opened: Instant,
 }
 
-/// Returns `None` unless the host has provided a file.
+/// Opens the activity file, through which the program reports to its host, and reads the quarantine list from it. Returns `None`
+/// unless the host has provided such a file.
 pub(in crate::drivers::program) fn supervisor() -> Option<Rc<dyn Supervisor>> {
     let file = File::options().read(true).write(true).open(env::var_os(VARIABLE)?).ok()?;
 

@@ -39,7 +39,8 @@ impl Timers {
         self.journal.first_id.set(Some(self.next_id()));
     }
 
-    /// Returns the callbacks of the transaction since the last call. They stay pending.
+    /// Returns the callback timers that the open transaction has set since the last call of this function. The timers stay
+    /// pending.
     #[inline]
     pub(crate) fn take_callbacks(&self) -> Vec<Immediate> {
         if !self.has_immediate() {

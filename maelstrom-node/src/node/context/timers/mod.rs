@@ -182,7 +182,7 @@ pub(super) enum Due {
 enum Pending {
     Once {
         event: AnyEvent,
-        /// The name of the step that has set it, for fingerprints.
+        /// Identifies the step that has set the timer, in the fingerprints (state hashes) of the model checker.
         origin: u64,
     },
     Recurring {
@@ -299,7 +299,7 @@ impl Timers {
         deadlines.extend(self.pending.borrow().keys().map(|(due, _)| *due));
     }
 
-    /// Like [`describe`](Self::describe), with exact times.
+    /// Hashes all pending timers, with the time until they fire. Unlike [`describe`](Self::describe), it uses exact times.
     pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
         for ((due, _), pending) in &*self.pending.borrow() {
             due.saturating_sub(now).hash(hasher);

@@ -13,7 +13,8 @@ use crate::node::description::{
     schema::{definition_of, field_schema},
 };
 
-/// A value with more forms, or with more levels of flattening, is left open.
+/// The maximum number of alternative forms that are listed for a flattened value. A value with more forms, or with more than
+/// `MAX_DEPTH` levels of flattening, gets an open schema, which allows any fields.
 pub(super) const MAX_FORMS: usize = 256;
 pub(super) const MAX_DEPTH: usize = 8;
 

@@ -28,7 +28,8 @@ struct Component {
     name: Name,
     schema: Value,
     is_in_replies: bool,
-    /// The positions of the types of which it is made. Its own name, and those of its variants, give way to theirs.
+    /// The indices of the types that this component is made of. If its name or a variant's name conflicts with one of theirs,
+    /// those types keep the name.
     parts: Vec<usize>,
 }
 
@@ -71,8 +72,8 @@ impl Components {
         reference(self.insert(Component { name, schema, is_in_replies: body.is_reply, parts }))
     }
 
-    /// Notes that a request may have no other fields. Its schema says so only at the end, or it would differ from a type that it flattens,
-    /// and get another name.
+    /// Marks a request's schema as refusing unknown fields. The schema is changed only when the document is finished, or it would
+    /// differ from that of a type which it flattens, and so get another name.
     pub(super) fn close_later(&mut self, request: &Value) {
         self.closed.push(request.clone());
     }
@@ -182,7 +183,8 @@ impl Components {
         self.list[position].schema = schema;
     }
 
-    /// Lets each form of a request refuse other fields. A schema that is also a type or a reply stays open, as it is there.
+    /// Makes each variant of a request's schema refuse unknown fields. A schema that is also used for a named type or in a reply
+    /// is left unchanged, since it has to allow them there.
     fn close(&mut self, schema: &mut Value) {
         let Some(form) = schema.as_object_mut() else { return };
 

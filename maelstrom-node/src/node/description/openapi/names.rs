@@ -14,9 +14,8 @@ pub(super) struct Name {
     pub(super) wanted: String,
     /// The wanted name, qualified with module paths.
     qualified: String,
-    /// The wanted name without type arguments, and with `Input` only if a reply has the type, too. A body or
-    /// a variant that contains the type does not take this name, since a reader would expect the type behind
-    /// it.
+    /// The preferred name without type arguments. It has `Input` only if the type also occurs in a reply. A body or a variant
+    /// that contains the type does not take this name, since a reader would expect the name to mean the type.
     short: String,
 }
 

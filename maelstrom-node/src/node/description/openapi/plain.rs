@@ -122,7 +122,7 @@ fn merge_fields(schema: &mut Value, definitions: &Map<String, Value>) {
     }
 }
 
-/// Returns the plain objects that a schema allows.
+/// Expands a schema into a list of plain object schemas, one for each form of object that it allows.
 fn object_forms(schema: &Value, definitions: &Map<String, Value>, depth: usize) -> Vec<Value> {
     let Some(mut own) = schema.as_object().filter(|_| depth < MAX_DEPTH).cloned() else {
         return vec![open()];
@@ -176,7 +176,8 @@ fn reduce_annotations(schema: &mut Map<String, Value>) {
     }
 }
 
-/// OpenAPI has two formats of integers, and openapi-generator takes any other for `int32`. The range stays as it is.
+/// Sets the `format` of an integer to `int32` or `int64`, and leaves its range as it is. OpenAPI has only these two formats, and
+/// openapi-generator treats any other as `int32`.
 fn widen_integer(schema: &mut Map<String, Value>) {
     let is_integer = match schema.get("type") {
         Some(Value::Array(kinds)) => kinds.iter().any(|kind| kind == "integer"),

@@ -11,7 +11,7 @@ use crate::node::description::{
     schema::{Generators, REPLIES, field_schema, unescaped},
 };
 
-/// One form of a type.
+/// The name and the schema of a type. A type whose schemas for requests and for replies differ has one of these for each.
 pub(super) struct Type {
     pub(super) name: Name,
     pub(super) schema: Value,
@@ -30,14 +30,16 @@ pub(super) struct Positions {
     in_replies: BTreeMap<String, usize>,
 }
 
-/// What a generator has defined, by its own names. It numbers types of the same name in the order in which it meets them.
+/// The schemas that one generator has defined, under the names that it has given them. The generator numbers types of the same
+/// name in the order in which it meets them.
 struct Definitions {
     schemas: Map<String, Value>,
     ids: BTreeMap<String, String>,
 }
 
 impl Types {
-    /// The generators have seen all bodies, and `parameters` are the fields of the requests.
+    /// Collects the types that the schema generators have defined. The generators must have seen all bodies. `parameters` are the
+    /// fields of the requests.
     pub(super) fn of<'f>(mut generators: Generators, parameters: impl Iterator<Item = &'f Field>) -> Self {
         let replied: BTreeSet<String> = generators.of_replies.definitions().keys().cloned().collect();
 
@@ -125,7 +127,8 @@ fn target(schema: &Value) -> Option<(bool, String)> {
     Some((path.contains(REPLIES), unescaped(name)?))
 }
 
-/// Returns the ids of the types that are read as they are written, together with all that they contain.
+/// Returns the ids of the types that have the same schema in requests and in replies, which includes the schemas of all nested
+/// types.
 fn shared_types<'d>(inputs: &'d Definitions, outputs: &Definitions) -> BTreeSet<&'d str> {
     let with_forms = |(name, input): (&'d String, &'d Value)| {
         let id = inputs.id(name);

@@ -9,7 +9,8 @@ use std::{
 
 use crate::base::error::Result;
 
-/// An index without its types. If a cell named `K` or `V`, the map would no longer be covariant.
+/// A type-erased index of a map. The types are erased because a cell whose type mentioned `K` or `V` would make the map invariant
+/// in them.
 pub(super) trait AnyIndex: Any {
     /// Re-indexes the touched entries, and continues the initial build. After a panic, it can be called
     /// again.
@@ -29,7 +30,8 @@ pub(in crate::node::durable) struct Cache<K> {
     outdated: RefCell<Option<Box<Link>>>,
     /// The keys that have changed since the `outdated` indexes were last updated.
     pub(super) touched: BTreeSet<K>,
-    /// How many further entries a look-up adds to an index that is being built. There is a limit only within a slice of a start.
+    /// The number of further entries that a look-up may add to an index that is being built. It is limited only while a starting
+    /// node builds its indexes in slices.
     pub(super) slice_entries: usize,
     /// Whether the last slice has left an index incomplete.
     awaits_slice: bool,

@@ -25,7 +25,7 @@ const CHECKED_ENTRIES: usize = 4;
 pub(super) struct Defined<F, T, K, V> {
     function: F,
     pub(super) index: SecondaryIndex<T, K>,
-    /// Where the entries begin that its build has not reached, if there are any.
+    /// The lower bound of the keys that the initial build of the index has not reached yet. `None` once the build is complete.
     unbuilt: Option<Bound<K>>,
     /// The key after which the next check for purity goes on.
     last_checked: Cell<Option<K>>,

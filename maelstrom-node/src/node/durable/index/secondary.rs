@@ -106,7 +106,7 @@ impl<T: Ord + Clone, K: Ord + Clone> SecondaryIndex<T, K> {
         }
     }
 
-    /// Replaces the term that is equal to this one.
+    /// Replaces the index's term that equals `term` with `term` itself. Equal terms can differ in form, like 1.0 and 1.00.
     fn respell(&mut self, term: T) {
         if let Some(keys) = self.keys.remove(&term) {
             self.keys.insert(term, keys);

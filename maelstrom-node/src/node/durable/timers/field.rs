@@ -83,7 +83,7 @@ impl<K: Ord> Queues<K> {
         self.by_clock[deadline.clock as usize].insert((deadline.nanos, key));
     }
 
-    /// Takes out a timer that is cancelled or replaced, or fires.
+    /// Removes a timer from its queue, because it was cancelled or replaced, or is firing.
     pub(super) fn end(&mut self, key: K, stored: Deadline) {
         let deadline = self.next_attempt(&key, stored);
         if !self.is_atomic {
@@ -104,7 +104,8 @@ impl<K: Ord> Queues<K> {
 }
 
 impl<K: Key> DurableTimers<K> {
-    /// Keeps the queues right while `change` alters the deadlines or the retries of these keys, or of any if there is no list.
+    /// Calls `change`, which may alter the deadlines or the retries of the timers in `keys`, and updates the queues to match. If
+    /// `keys` is `None`, it may alter any timer.
     fn requeue<R>(&mut self, keys: Option<&[K]>, change: impl FnOnce(&mut Self) -> R) -> R {
         for (key, deadline) in self.pending_among(keys) {
             self.queues.remove(key, deadline);

@@ -28,7 +28,8 @@ const INTERVAL_FOR_CHANGES: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(super) struct RunningTime {
-    /// Set when the node has started, or earlier if its start sets a timer.
+    /// The reference point for converting between the engine's time and the running time. It is set when the node has started, or
+    /// earlier if its start sets a timer.
     origin: OnceCell<Origin>,
     /// The time from the origin to the last write.
     stored_age: Cell<Duration>,
@@ -69,7 +70,8 @@ impl RunningTime {
         self.stored_age.get() >= MAX_INTERVAL
     }
 
-    /// Stores the time if that is due. A new timer counts from now, so an old time would add to its delay after a restart.
+    /// Stores the running time, if a write is due. A change of the timers makes it due sooner: a new timer counts from now, so an
+    /// outdated stored time would add to its delay after a restart.
     pub(super) fn save(&self, runtime: &Runtime, have_timers_changed: bool) {
         let age = runtime.now().saturating_sub(self.origin(runtime).engine);
         let unstored = age.saturating_sub(self.stored_age.get());

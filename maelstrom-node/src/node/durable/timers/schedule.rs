@@ -26,7 +26,8 @@ use crate::{
     storage::{Json, Snapshot},
 };
 
-/// How often a waiting node stores its running time, and looks at the wall clock. No driver says when that is set.
+/// The interval at which a node with pending durable timers stores its running time, and reads the wall clock. The wall clock has
+/// to be polled, since no driver reports when it is adjusted.
 pub(crate) const UPKEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of times that the retry pause of a failed event doubles, beginning at one second.
 const MAX_DOUBLINGS: u32 = 6;
@@ -39,11 +40,12 @@ pub(crate) struct Schedule {
     fields: RefCell<Vec<FieldId>>,
     running_time: RunningTime,
     first_by_clock: Cell<[Option<Deadline>; 2]>,
-    /// The rest of the current round. Its timers may have been cancelled or moved since.
+    /// The timers of the current round that have not fired yet. They may have been cancelled or rescheduled since the round
+    /// began.
     round: RefCell<Round>,
     /// Whether timers have been due ever since the last round began.
     is_catching_up: Cell<bool>,
-    /// All timers, but only in an engine with fingerprints.
+    /// The deadline and the retry of every timer. It is filled only if the engine computes fingerprints for the model checker.
     listed: RefCell<Vec<(Deadline, Option<Retry>)>>,
 }
 
@@ -79,7 +81,8 @@ impl Schedule {
         !self.fields.borrow().is_empty()
     }
 
-    /// Returns the engine's time at which a timer is due, or a clock needs attention.
+    /// Returns the engine's time at which the next timer is due, the running time has to be stored, or the wall clock has to be
+    /// read, whichever comes first.
     pub(crate) fn deadline(&self, runtime: &Runtime) -> Option<Duration> {
         let next = |first: Deadline| {
             let due = self.engine_time(runtime, first).max(self.earliest_round(runtime));
@@ -93,7 +96,7 @@ impl Schedule {
         self.first_by_clock.get().into_iter().flatten().map(next).min()
     }
 
-    /// Like [`deadline`](Self::deadline), without the attention that recurs at each [`UPKEEP_INTERVAL`].
+    /// Like [`deadline`](Self::deadline), but ignores the periodic wake-ups at each [`UPKEEP_INTERVAL`].
     pub(crate) fn work_deadline(&self, runtime: &Runtime) -> Option<Duration> {
         let [running, wall] = self.first_by_clock.get();
         if running.is_some() && !self.running_time.is_steady() {
@@ -109,7 +112,8 @@ impl Schedule {
         }
     }
 
-    /// Hashes how far away each timer is, now and after a restart. The hash of the state has their keys.
+    /// Hashes the time that remains for each timer, both now and as it would be after a restart. The timers' keys are left out,
+    /// since the hash of the node's state covers them.
     pub(crate) fn hash_pending(&self, runtime: &Runtime, now: Duration, hasher: &mut impl Hasher) {
         let left = |deadline| self.engine_time(runtime, deadline).saturating_sub(now);
 
@@ -146,7 +150,8 @@ impl Schedule {
         Deadline::new(Clock::Running, self.running_time.at(runtime, runtime.deadline_after(delay)))
     }
 
-    /// Returns the engine's time before which no timer fires. It is now, except after a jump of time.
+    /// Returns the earliest engine time at which a timer may fire. That is now, unless overdue timers are catching up after a
+    /// jump of time, in which case there is a pause between rounds.
     fn earliest_round(&self, runtime: &Runtime) -> Duration {
         let is_paced = self.is_catching_up.get() && self.round.borrow().is_empty();
         if is_paced { runtime.now() + runtime.catch_up_pause() } else { runtime.now() }
@@ -167,7 +172,8 @@ impl Schedule {
 }
 
 impl Registry {
-    /// Looks at the saved fields after a step whose records begin with this number. Stores the running time if a timer needs that.
+    /// Recomputes the cached deadlines from the timer fields, after they have been saved at the end of a step. Also stores the
+    /// running time if a timer needs that. `first_record` is the number of the step's first storage record.
     pub(crate) fn update_schedule(&self, runtime: &Runtime, node: &mut dyn Any, first_record: u64) {
         let schedule = &self.schedule;
         let mut first_by_clock = [None; 2];

@@ -4,9 +4,11 @@
 
 use std::{cell::Cell, time::Duration};
 
-/// The start of 1980. No delay is longer, and no timer of a running service is older.
+/// The Unix time of the start of 1980. A smaller value is assumed to be a delay that was passed as a time by mistake: no delay is
+/// longer, and no timer of a running service is older.
 const END_OF_1970S: Duration = Duration::from_hours(3_652 * 24);
-/// The start of 2000. An earlier clock is unset or belongs to a test, and then a time in the 1970s can be meant.
+/// The Unix time of the start of 2000. A wall clock before that is unset or belongs to a test, and a timer may then really be
+/// meant for a time in the 1970s.
 const MIN_REAL_CLOCK: Duration = Duration::from_hours(10_957 * 24);
 
 thread_local! {
@@ -33,7 +35,8 @@ impl Drop for WallClockScope {
     }
 }
 
-/// Panics if a time is in the 1970s, although the node's clock is decades later. Zero is the usual way to say "at once".
+/// Panics if a delay seems to have been passed as a Unix time: the time is in the 1970s, although the node's clock is decades
+/// later. Zero is allowed, since it is the usual way to say "at once".
 #[track_caller]
 pub(super) fn refuse_delay(unix_time: Duration) {
     assert!(

@@ -12,10 +12,11 @@ use tracing::warn;
 
 use crate::cli::{environment::variable, listen_address::ListenAddress};
 
-/// Unlike [`Parser::parse_from`], this treats a blank environment variable as unset, and its help shows no
-/// variable's value, which may be secret.
+/// Parses the command line. Unlike [`Parser::parse_from`], this treats a blank environment variable as unset, and its help shows
+/// no variable's value, which may be secret.
 ///
-/// A variable that should be an address and is none only gets a warning. The node inherits the environment, and may use that name itself.
+/// A variable that should hold an address but does not only causes a warning. The node inherits the environment, and may use that
+/// variable for another purpose.
 pub fn parse<P: Parser>(arguments: impl Iterator<Item = OsString>) -> P {
     let is_blank = |name: &OsStr| env::var_os(name).is_some() && variable(name).is_none();
     let adjust = |flag: Arg| match flag.get_env() {
@@ -40,7 +41,8 @@ pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     result
 }
 
-/// Commas separate the ids, or else blanks and line breaks do. A gap between commas stays and is refused, since an id may be missing.
+/// Splits a list of node ids at its commas, or at whitespace if it has no comma. An empty entry between two commas is kept so that
+/// it is refused later, since an id may be missing there.
 pub fn split(node_ids: &str) -> Vec<NodeId> {
     let list = trim(node_ids);
 

@@ -7,12 +7,14 @@ use tracing::error;
 
 use crate::cli::console::note;
 
-/// The failure lasts until an operator acts.
+/// The exit status for a failure that lasts until an operator acts.
 const LASTING: u8 = 1;
-/// The failure may pass, as when a port is in use or a file is being renewed. It is `EX_TEMPFAIL` in `sysexits.h`.
+/// The exit status for a failure that may pass, as when a port is in use or a file is being renewed. It is `EX_TEMPFAIL` in
+/// `sysexits.h`.
 const TEMPORARY: u8 = 75;
 
-/// Runs a program, unless its settings are wrong. `settings` is the result of a check that uses neither files nor the network.
+/// Calls `run` unless the settings are wrong, logs any error, and returns the exit status. `settings` is the result of a check
+/// that uses neither files nor the network.
 pub fn of(settings: Result<()>, run: impl FnOnce() -> Result<()>) -> ExitCode {
     let (error, status) = match settings.map(|()| run()) {
         Ok(Ok(())) => return ExitCode::SUCCESS,
@@ -24,7 +26,7 @@ pub fn of(settings: Result<()>, run: impl FnOnce() -> Result<()>) -> ExitCode {
     status.into()
 }
 
-/// Prints the error of a command that a person has typed.
+/// Returns the exit status of an interactive command, and prints its error if it has failed.
 pub fn of_command(outcome: Result<ExitCode>) -> ExitCode {
     outcome.unwrap_or_else(|error| {
         note(format_args!("error: {}", error.text()));
@@ -32,7 +34,7 @@ pub fn of_command(outcome: Result<ExitCode>) -> ExitCode {
     })
 }
 
-/// Whether the program must not run on its data, or its credentials or permissions are refused.
+/// Whether the error says that the program must not run on its data, or that its credentials or permissions were refused.
 fn is_refusal(error: &Error) -> bool {
     matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::Abort | ErrorCode::NotSupported)
 }

@@ -17,24 +17,24 @@ use maelstrom::Error;
 use super::hosts::KnownHosts;
 use crate::transport::host_status::HostStatus;
 
-/// How long an attempt in doubt waits for a reply that may still come, if it can't be repeated.
+/// How long an attempt that may have been lost, and that can't be repeated, still waits for its reply.
 pub(super) const GRACE_TIME: Duration = Duration::from_secs(2);
-/// How long a repeatable attempt in doubt waits for a host that is ready. Retrying earlier would only waste
-/// retries.
+/// How long a repeatable attempt that may have been lost waits for any host to be ready, before it fails. Retrying earlier would
+/// only waste retries.
 pub(super) const MAX_DOUBT_TIME: Duration = Duration::from_secs(30);
-/// Older attempts can only time out.
+/// The maximum number of tracked attempts. Beyond it, the oldest is forgotten, and can only time out.
 const MAX_OPEN: usize = 1 << 16;
 
 #[derive(Default)]
 pub(super) struct Attempts {
     pub(super) hosts: KnownHosts,
-    /// By `msg_id`.
+    /// The attempts that wait for a reply, keyed by `msg_id`.
     open: BTreeMap<u64, Attempt>,
     session: Option<u64>,
 }
 
 struct Attempt {
-    /// `None` if any host may have got it.
+    /// The host to which the attempt was sent. `None` if any host may have received it.
     host: Option<String>,
     sent: Duration,
     is_repeatable: bool,
@@ -83,7 +83,7 @@ impl Attempts {
         true
     }
 
-    /// Returns the attempts that are lost, with their errors.
+    /// Begins a round of status polling. Removes the attempts that count as lost, and returns their `msg_id`s and errors.
     pub(super) fn begin_round(&mut self, now: Duration) -> Vec<(u64, Error)> {
         for host in self.hosts.begin_round() {
             self.doubt(now, "the host has fallen silent", |attempt| attempt.may_be_at(&host));

@@ -5,7 +5,8 @@
 
 use std::time::{Duration, Instant, SystemTime};
 
-/// A smaller difference between the clocks is noise, which must not add up.
+/// The minimum lead of the wall clock over the monotonic clock that counts as a suspension of the machine. A smaller difference is
+/// noise, which must not add up.
 const MIN_SUSPENSION: Duration = Duration::from_millis(100);
 
 pub(crate) struct Clock {

@@ -12,14 +12,14 @@ use maelstrom::{
 
 use crate::transport::host_status::{HostStatus, KnownFields, SingleNode};
 
-/// The time between two rounds.
+/// The interval between two rounds, in each of which the client polls the hosts for their statuses.
 pub(super) const ROUND: Duration = Duration::from_millis(250);
-/// How long a host gets attempts after its status.
+/// How long after its latest status a host may still be chosen for attempts.
 const STATUS_LIFE: Duration = Duration::from_millis(550);
-/// The number of rounds without an answer after which a host counts as gone.
+/// The number of unanswered status polls after which a host counts as gone.
 pub(super) const SILENT_ROUNDS: u32 = 20;
-/// The number of rounds without an answer after which a host counts as gone if another host leads. Without a
-/// leader's status, the silence may be that of the client's own link.
+/// The number of unanswered status polls after which a host counts as gone if another host leads. Without a leader's status, the
+/// cause of the silence may be the client's own link.
 const FAILOVER_ROUNDS: u32 = 2;
 
 #[derive(Default)]
@@ -27,7 +27,7 @@ pub(super) struct KnownHosts {
     known: BTreeMap<String, KnownHost>,
     /// `None` until a host has described it.
     pub(super) service: Option<Service>,
-    /// Spreads the attempts over equally good hosts.
+    /// A round-robin counter that spreads the attempts over equally good hosts.
     turn: usize,
 }
 
@@ -47,19 +47,20 @@ struct KnownHost {
 }
 
 impl Service {
-    /// Whether a request can be repeated. At a replicated service, only a read has no key.
+    /// Whether a request can safely be repeated. At a replicated service, only reads have no idempotency key.
     pub(super) fn allows_retry(&self, has_key: bool) -> bool {
         self.is_replicated || has_key && self.single_node.is_some()
     }
 
-    /// Whether every request can get a key. A node that is not atomic would sync its disk even for a read.
+    /// Whether it is cheap to give every request an idempotency key. A node that is not atomic would then sync its disk even for a
+    /// read.
     pub(super) fn has_cheap_keys(&self) -> bool {
         self.is_replicated || self.single_node.is_some_and(|node| node.is_atomic)
     }
 }
 
 impl KnownHosts {
-    /// Takes a status. Returns its host, if that has a new connection.
+    /// Records a host's status. Returns the host's name if its session differs from that of its previous status.
     pub(super) fn add(&mut self, now: Duration, status: HostStatus) -> Option<String> {
         self.describe_service(&status);
 
@@ -68,14 +69,14 @@ impl KnownHosts {
         (former.status.session != session).then_some(former.status.host)
     }
 
-    /// Notes a reply, behind which the host's statuses may wait.
+    /// Records that a host has sent a reply. That counts as a sign of life, since its statuses may be queued behind its replies.
     pub(super) fn hear(&mut self, host: &str) {
         if let Some(host) = self.known.get_mut(host) {
             host.silent_rounds = 0;
         }
     }
 
-    /// Notes that the client has another session, in which it may reach other hosts.
+    /// Marks all statuses as outdated. Call it when the client has a new session, in which it may reach other hosts.
     pub(super) fn expire_statuses(&mut self) {
         for host in self.known.values_mut() {
             host.is_current = false;

@@ -25,8 +25,8 @@ use super::{
 
 /// How long a call waits for its reply.
 pub(super) const CALL_TIME: Duration = Duration::from_secs(120);
-/// How long attempts with a caller's key may start the handler. The caller may have used a minute of the key's two before, and the
-/// rest is for the way to the node.
+/// How long attempts with an idempotency key from the caller may start the handler. A key lasts two minutes: the caller may
+/// already have used one of them, and the rest is reserved for the transit to the node.
 const GIVEN_KEY_TIME: Duration = Duration::from_secs(30);
 
 pub(super) type Reply = BTreeMap<String, OwnedJson>;
@@ -72,7 +72,8 @@ impl KeyedCall<'_> {
         if self.is_replicated { retries } else { retries.at_single_node() }
     }
 
-    /// Ends the session if the key has to take its plain form.
+    /// Makes the attempts of the call, until it has a result or times out. Ends `session` if the idempotency key has to be sent in
+    /// its plain form.
     async fn run(
         &self,
         plain_key: &str,

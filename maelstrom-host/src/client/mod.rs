@@ -25,10 +25,10 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use self::caller::{Caller, Job, Mode, SERVICE};
 use crate::transport::ClientTransport;
 
-/// Further calls of the same function wait for one of these to end.
+/// The maximum number of concurrent calls of one function. Further calls wait for one of them to end.
 const MAX_CALLS: usize = 4_096;
 
-/// Each transport wraps it in a public type, which documents it.
+/// The typed client, independent of the transport. Each transport wraps it in a public type, which has the documentation.
 pub struct Client<P: ?Sized> {
     jobs: mpsc::UnboundedSender<Job>,
     /// A semaphore for each type of function, so that long polls can't lock out the write that they wait for.

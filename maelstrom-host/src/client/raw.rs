@@ -42,7 +42,7 @@ use crate::transport::{
 };
 
 const PROBE_TIME: Duration = Duration::from_secs(3);
-/// The document may be long, and the link slow.
+/// The timeout of a request for the OpenAPI document. The document may be long, and the link slow.
 const OPENAPI_TIME: Duration = Duration::from_secs(15);
 /// The field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";
@@ -61,15 +61,16 @@ pub(crate) struct RawRequest {
     pub(crate) key: Option<String>,
 }
 
-/// Whether a call would be served now.
+/// The result of checking whether a call would be served now.
 pub(crate) enum Finding {
-    /// A host forgives its node a few silent seconds. `age` is the time since the success that it relies on.
+    /// The probe has succeeded. A host tolerates a few seconds of silence from its node, so `age` is the time since the node's
+    /// last success.
     ProbeServed {
         age: Duration,
     },
-    /// A host says so, but takes no probes from this client.
+    /// A host reports that it is ready, but accepts no probes from this client.
     HostReady,
-    /// A host says so, but its probe has failed.
+    /// A host reports that it is ready, but the probe has failed.
     ProbeFailed(Error),
     NoHostReady(Error),
 }
@@ -107,7 +108,7 @@ impl RawClient {
         self.run(|scope| Ok(begin_openapi(scope))).await.unwrap_or_else(Answer::from)
     }
 
-    /// In a long outage, a call ends with its next error.
+    /// Sets whether the service is in a long outage. While it is, a call ends at its next error instead of retrying.
     pub(crate) fn set_outage_long(&self, is_long: bool) {
         self.is_outage_long.store(is_long, Ordering::Relaxed);
     }
@@ -221,7 +222,7 @@ impl Serialize for Verbatim<'_, '_> {
     }
 }
 
-/// Fails if no host is ready.
+/// Sends a probe to the service, and returns the future of its result. Fails if no host is ready.
 fn begin_probe(Scope { ctx, hosts, why_silent, .. }: &Scope<'_>) -> Result<LocalBoxFuture<'static, Finding>> {
     if hosts.statuses().next().is_none() {
         return Err(why_silent());

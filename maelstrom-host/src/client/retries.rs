@@ -16,7 +16,8 @@ use maelstrom::{
     },
 };
 
-/// Without a reply, the next attempt comes when the age of the call has doubled, within these bounds.
+/// The lower bound of the wait for a reply before the next attempt. Between this and `LONGEST_WAIT`, the next attempt comes when
+/// the age of the call has doubled.
 const SHORTEST_WAIT: Duration = Duration::from_secs(3);
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(8);
 /// The bounds of the pause before the next attempt, after an error.
@@ -31,7 +32,7 @@ pub(super) struct Retries {
     pub(super) due: Option<Duration>,
     /// Only attempts before this time may start the handler.
     start_time: Duration,
-    /// Whether an open attempt is followed up before it is repeated.
+    /// Whether a follow-up asks the node about an unanswered attempt before that attempt is repeated.
     asks_first: bool,
     /// Whether the node has answered a follow-up by saying that it does not know the key.
     is_key_unknown: bool,
@@ -63,12 +64,14 @@ impl Retries {
         }
     }
 
-    /// A host restarts a stalled member, but no single node. There, a repetition could wait in the input until its key has expired.
+    /// Configures the retries for a single node: an unanswered attempt is followed up before it is repeated. A host restarts a
+    /// stalled member, but not a single node, so a repetition could wait in that node's input until its idempotency key has
+    /// expired.
     pub(super) fn at_single_node(self) -> Self {
         Self { asks_first: true, ..self }
     }
 
-    /// Begins the attempt that is due. An error ends the call.
+    /// Begins the attempt that is due, and returns whether it may start the handler or is a follow-up. An `Err` ends the call.
     pub(super) fn begin(&mut self, now: Duration) -> Result<Purpose> {
         let must_ask = self.asks_first && self.open > 0 && !self.is_key_unknown;
         let purpose = if now < self.start_time && !must_ask { Purpose::Start } else { Purpose::FollowUp };
@@ -87,7 +90,7 @@ impl Retries {
         Ok(purpose)
     }
 
-    /// Takes the error of an attempt. An error ends the call.
+    /// Records that an attempt has failed with `error`. Returns `Err` if the call has to end.
     pub(super) fn fail(
         &mut self,
         now: Duration,
@@ -129,14 +132,15 @@ impl Retries {
         Ok(())
     }
 
-    /// Takes an attempt that was refused only for its form, and asks for another at once.
+    /// Records that an attempt was refused only because of its form, and makes the next attempt due at once.
     pub(super) fn replace(&mut self, now: Duration, error: Error) {
         self.open -= 1;
         self.due = Some(now);
         self.last_error = Some(error);
     }
 
-    /// A refusal is definite only if all attempts get one. They do if they have waited for the same handler.
+    /// Handles a refusal by the handler: ends the call, or first waits for the other open attempts. A refusal is definite only if
+    /// all attempts are refused, which they are if they have waited for the same run of the handler.
     fn await_others(&mut self, now: Duration, purpose: Purpose, error: Error) -> Result<()> {
         // The node answers in order, so those before a follow-up are lost.
         if self.open == 0 || purpose == Purpose::FollowUp {

@@ -44,7 +44,7 @@ pub(super) fn check_connection(
     }
 }
 
-/// A member that is not listed may only poll for the status.
+/// Fails if `peer` is a member that the list of members lacks. Such a member may only poll for the status.
 pub(super) fn check_listed(own: &Holder, members: &Members, peer: &Holder) -> Result<()> {
     if peer.role == Role::Member && members.address_of(&peer.name).is_none() {
         return Err(Error::abort(format_args!(
@@ -65,7 +65,8 @@ pub(super) fn check_kind(purpose: Purpose, kind: Kind) -> Result<()> {
     }
 }
 
-/// A node may pass on a client's request under that client's name, but it can't pass for another node or an operator.
+/// Fails unless the member `sender` may send this line. A node may pass on a client's request under that client's name, but it
+/// must not impersonate another node or an operator.
 pub(super) fn check_line(sender: &str, line: &[u8]) -> Result<()> {
     #[derive(Deserialize)]
     struct Line<'l> {

@@ -6,12 +6,14 @@
 
 use std::time::Duration;
 
-/// The wait begins above the first of these amounts of unsent replies, and ends at the second.
+/// The high watermark of unsent replies, above which the host pauses reading its node's output. The pause ends at the low
+/// watermark.
 const HIGH_BYTES: usize = 128 << 20;
 const LOW_BYTES: usize = 120 << 20;
-/// The time in which clients on the network have to read the difference.
+/// The longest such pause: the time in which remote clients have to read the backlog down to the low watermark.
 const MAX_WAIT: Duration = Duration::from_secs(1);
-/// The gateway in the host's own process always reads, so the host waits for it early, and without a limit.
+/// The limit of unsent replies to the gateway in the host's own process. That gateway always reads, so the host starts to wait for
+/// it early, and waits without a timeout.
 const MAX_OWN_BYTES: usize = 64 << 20;
 
 /// The replies that wait in a host's connections.

@@ -85,7 +85,7 @@ impl ClientTransport for Transport {
         }
     }
 
-    /// The statuses tell of the loss of a single connection.
+    /// Returns a constant while any link is up. The loss of a single connection shows in the hosts' statuses instead.
     fn session(&self) -> Option<u64> {
         self.links.senders().next().map(|_| 0)
     }

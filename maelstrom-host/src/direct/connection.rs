@@ -32,7 +32,8 @@ use crate::{
 
 /// Each side sends a ping at this interval.
 const TICK: Duration = Duration::from_secs(1);
-/// A connection ends after this many ticks without a byte. So a short stall of this side does not count against the other.
+/// The number of ticks without a received byte after which a connection ends. Counting ticks keeps a short stall of this side from
+/// being blamed on the other.
 const SILENT_TICKS: u32 = 5;
 /// The longest wait for the other side to read.
 const MAX_DELAY: Duration = Duration::from_secs(20);
@@ -41,7 +42,7 @@ pub(super) const SHORT_BYTES: usize = 64 << 10;
 /// Short frames have a budget of their own, so that an error can still be queued behind long frames.
 const MAX_UNSENT_SHORT_BYTES: usize = 16 << 20;
 const MAX_UNSENT_LONG_BYTES: usize = 64 << 20;
-/// The host's limit for all its clients takes effect long before this.
+/// The capacity for unsent replies to a client. The host's limit for all its clients takes effect long before this one.
 const MAX_UNSENT_REPLY_BYTES: usize = 500 << 20;
 const MAX_HELLO_BYTES: usize = 4 << 10;
 /// A connection that has read this many frames without a pause waits for its next turn.
@@ -80,12 +81,13 @@ pub(super) struct Sender {
 struct Unsent {
     head: Vec<u8>,
     payload: Bytes,
-    /// A reply can do no harm by being late.
+    /// The time after which the frame is dropped instead of sent. `None` for a reply, which can do no harm by being late.
     deadline: Option<Instant>,
     _reservation: Reservation,
 }
 
-/// Where connections put their frames, each with the `T` of its connection. While it is full, they read nothing.
+/// The queue into which connections put incoming frames, each tagged with the `T` of its connection. While the queue is full, the
+/// connections read nothing.
 pub(super) struct Queue<T> {
     frames: mpsc::UnboundedSender<(T, Frame, Reservation)>,
     budget: Budget,
@@ -115,7 +117,8 @@ impl Connection {
         Self { input: Input(input), output: Output(BufWriter::with_capacity(BUFFER_BYTES, output)) }
     }
 
-    /// Returns its sender, and the work of carrying frames, which ends with the cause. `check` says whether to keep a frame that arrives.
+    /// Opens the connection for frames. Returns its sender, and the future that transfers frames until the connection ends and
+    /// then yields the cause. `check` says whether to keep an incoming frame.
     pub(super) fn open<T: Clone>(
         mut self,
         max_payload: usize,
@@ -153,7 +156,7 @@ impl Input {
         self.next_counting(&AtomicUsize::new(0)).await
     }
 
-    /// Dropping the future loses nothing.
+    /// Reads the next frame, and keeps `buffered` equal to the number of bytes in the read buffer. This is cancel safe.
     async fn next_counting(&mut self, buffered: &AtomicUsize) -> Result<Frame> {
         let read = poll_fn(|cx| {
             let outcome = self.0.poll_next_unpin(cx);
@@ -228,7 +231,7 @@ impl Output {
         in_time(self.0.flush()).await
     }
 
-    /// All frames that wait leave in one write.
+    /// Writes queued frames and periodic pings until the connection fails. Frames that are waiting together are sent in one write.
     async fn send(&mut self, mut unsent: mpsc::UnboundedReceiver<Unsent>) -> Result<Infallible> {
         let mut ticks = ticks();
         let mut batch = Vec::new();
@@ -263,7 +266,7 @@ impl Output {
 }
 
 impl Sender {
-    /// After an error, which is definite, the frame never leaves.
+    /// Queues a frame. An error is definite: the frame will never be sent.
     pub(super) fn send(&self, frame: Frame) -> Result<()> {
         let max_delay = (frame.kind != Kind::Reply).then_some(MAX_DELAY);
         self.enqueue(self.budget_for(&frame), frame, max_delay)
@@ -337,7 +340,7 @@ impl Sender {
     }
 }
 
-/// rustls alone would read 4 KiB at a time.
+/// Wraps a socket in a read buffer, since rustls alone would read only 4 KiB at a time.
 pub(super) fn buffered(socket: impl Stream) -> impl Stream {
     BufReader::with_capacity(BUFFER_BYTES, socket)
 }

@@ -20,11 +20,11 @@ use super::{
 
 const MAX_HANDSHAKES: usize = 256;
 const MAX_CLIENTS: usize = 1_024;
-/// The connections of each member and each operator.
+/// The maximum number of connections from one member or operator.
 const MAX_PER_HOLDER: usize = 32;
-/// The sockets of a host in a cluster of usual size.
+/// The maximum number of sockets that a host needs in a cluster of the usual size.
 pub(crate) const MAX_FILES: usize = MAX_HANDSHAKES + MAX_CLIENTS + 8 * MAX_PER_HOLDER;
-/// The unfinished requests and unread replies of all clients.
+/// The memory limit for the unfinished requests and unread replies of all clients together.
 const MAX_BYTES_OF_CLIENTS: usize = 256 << 20;
 
 /// The handshakes under way, oldest first. Dropping a sender ends one.
@@ -38,14 +38,15 @@ pub(super) struct ConnectionTable(pub(super) HashMap<u64, Accepted>);
 pub(super) struct Accepted {
     pub(super) sender: Arc<Sender>,
     pub(super) purpose: Purpose,
-    /// `None` within this process.
+    /// The peer's certificate. `None` for a connection within this process.
     pub(super) peer: Option<Certificate>,
     /// Ends the connection.
     pub(super) eviction: oneshot::Sender<Error>,
 }
 
 impl Handshakes {
-    /// Returns the notice that this handshake has to end.
+    /// Registers a handshake. If there are too many, it evicts the oldest one of the address that has the most. Returns a receiver
+    /// that completes when the new handshake is evicted in turn.
     pub(super) fn begin(&mut self, ip: IpAddr) -> oneshot::Receiver<()> {
         self.0.retain(|(_, notice)| !notice.is_closed());
 

@@ -18,11 +18,11 @@ use tracing::warn;
 
 use super::folder::wrong;
 
-/// The record of one program.
+/// One program's record of the certificate authorities that have been dropped.
 #[derive(Default)]
 pub(super) struct DroppedAuthorities {
     known: Known,
-    /// Only a host has one.
+    /// The file in which the record is persisted. Only a host has one.
     file: Option<PathBuf>,
     has_failed_to_save: bool,
 }
@@ -30,7 +30,8 @@ pub(super) struct DroppedAuthorities {
 /// Names of authorities.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Known {
-    /// As in the latest credentials that were admitted, oldest first. A drop may come while the host is stopped.
+    /// The authorities that the most recently accepted credentials trust, oldest first. They are stored because an authority may
+    /// be dropped while the host is stopped.
     trusted: Vec<String>,
     dropped: BTreeSet<String>,
 }
@@ -45,7 +46,7 @@ impl DroppedAuthorities {
         Ok(Self { known, file: Some(file), has_failed_to_save: false })
     }
 
-    /// Takes note of new credentials, or returns a dropped authority that they trust.
+    /// Records the authorities of new credentials. If the credentials trust a dropped authority, fails with its name.
     pub(super) fn admit(
         &mut self,
         trusted: &[String],

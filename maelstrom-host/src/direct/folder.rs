@@ -41,7 +41,7 @@ pub(crate) const MEMBERS: &str = "members";
 ///
 /// It has no file of its own, since a copy by root would create one that the host can't read.
 pub(crate) const DROPPED_PREFIX: &str = "# dropped: ";
-/// The only advice to repeat `setup`, so that no message leaves out its danger.
+/// The advice for lost keys. All messages that advise repeating `setup` use this text, so that none leaves out the danger.
 pub(crate) const AFTER_LOST_KEYS: &str = "If the latest keys are lost, run `setup` again, but not `init`. \
      Under Compose, the members keep their volumes only if the new `.env` gets the former project's name";
 
@@ -63,7 +63,7 @@ struct State {
 pub(crate) struct Contents {
     pub(crate) own: Certificate,
     pub(crate) members: Members,
-    /// The names of those that it trusts, oldest first.
+    /// The names of the trusted certificate authorities, oldest first.
     authorities: Vec<String>,
     pub(super) connecting: Arc<ClientConfig>,
     pub(super) accepting: Arc<ServerConfig>,
@@ -137,7 +137,8 @@ impl Folder {
         self.0.borrow().failure.clone()
     }
 
-    /// Waits until a certificate has expired or lost its authority, or another check fails. A handshake alone would hold for ever.
+    /// Waits until the peer's certificate has expired, its authority is no longer trusted, or `check` fails, and returns the
+    /// error. Without this, a completed handshake would stay valid for ever.
     pub(super) async fn until_refused(
         &self,
         peer: &Certificate,
@@ -236,7 +237,8 @@ impl Contents {
         Ok(())
     }
 
-    /// A member's certificate is also one for connecting, so this suits all roles.
+    /// Verifies a certificate as a TLS client certificate. That suits all roles, since a member's certificate is also used for
+    /// connecting.
     fn verify(&self, certificate: &Certificate) -> Result<()> {
         let outcome = self.verifier.verify_client_cert(&certificate.der, &[], UnixTime::now());
         outcome.map(drop).map_err(|error| explain_tls(&error))
@@ -276,7 +278,7 @@ pub(crate) fn read_certificate(path: &Path, pem: &str) -> Result<Certificate> {
     Certificate::read(&der).map_err(|error| error.context(path.display()))
 }
 
-/// Returns their names.
+/// Returns the names of the certificate authorities in a PEM text.
 pub(crate) fn read_authorities(path: &Path, pem: &str) -> Result<Vec<String>> {
     let certificates = CertificateDer::pem_slice_iter(pem.as_bytes());
     certificates.map(|der| name_of_authority(&der.map_err(wrong(path))?).map_err(wrong(path))).collect()
@@ -294,7 +296,7 @@ pub(crate) fn wrong<E: fmt::Display>(file: &Path) -> impl Fn(E) -> Error {
     move |error| Error::abort(format_args!("{}: {error}", file.display()))
 }
 
-/// Runs until the folder is dropped.
+/// Rereads the folder's files periodically and publishes changes, until the `Folder` is dropped.
 fn keep_reading(path: PathBuf, watched: Weak<watch::Sender<State>>, mut dropped: DroppedAuthorities) {
     let mut previous = None;
 

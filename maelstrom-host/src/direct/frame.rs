@@ -14,7 +14,8 @@ use bytes::{Buf, Bytes, BytesMut};
 use maelstrom::{Error, Result};
 use tokio_util::codec::Decoder;
 
-/// The buffer of a longer frame is given up, or an idle connection would keep it.
+/// The maximum size of a frame whose read buffer is reused. The buffer of a longer frame is freed, since an idle connection would
+/// otherwise keep it.
 const MAX_REUSED_BYTES: usize = 64 << 10;
 const LENGTH_BYTES: usize = 4;
 const FIXED_BYTES: usize = 10;
@@ -48,7 +49,8 @@ pub(super) struct Frame {
     pub(super) payload: Bytes,
 }
 
-/// Unlike `LengthDelimitedCodec`, it takes memory only for what has arrived, since a length costs nothing to announce.
+/// A decoder of length-prefixed frames. Unlike `LengthDelimitedCodec`, it allocates memory only for bytes that have arrived, since
+/// a peer can announce any length at no cost.
 pub(super) struct FrameDecoder {
     pub(super) max_bytes: usize,
 }

@@ -14,7 +14,7 @@ use crate::transport::MAX_LINE_BYTES;
 const VERSION: u64 = 1;
 /// The time for TLS and both hellos.
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
-/// The size of a client's request, and of its reply.
+/// The maximum size of a client's request, and of its reply.
 const MAX_REQUEST_BYTES: usize = 8 << 20;
 
 /// What a connection is for.
@@ -29,7 +29,7 @@ pub(super) enum Purpose {
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Hello {
     pub(super) purpose: Purpose,
-    /// Names the run of a host. Clients and operators leave it empty.
+    /// The id of the host's current run. Clients and operators leave it empty.
     pub(super) run: String,
 }
 

@@ -62,7 +62,7 @@ pub(crate) struct Transport {
     to_self: mpsc::UnboundedSender<(FromMember, Reservation)>,
     from_self: mpsc::UnboundedReceiver<(FromMember, Reservation)>,
     budget_for_self: Budget,
-    /// What the log has said of each link that is down.
+    /// For each link that is down, the causes that have already been logged.
     logged: BTreeMap<NodeId, Vec<String>>,
     backpressure: Backpressure,
     unmeasured_bytes: Cell<usize>,
@@ -103,7 +103,8 @@ impl Transport {
         self.port.network.as_ref().map(|(_, folder)| folder)
     }
 
-    /// The listener has checked that the connection may carry this kind.
+    /// Converts an incoming frame to `Mail`, or forwards a relayed reply. The listener has already checked that the connection may
+    /// carry this kind of frame.
     fn read(&self, connection: u64, Frame { kind, id, name, payload }: Frame) -> Option<Mail> {
         let inbox = || inbox_of(connection, id);
 
@@ -122,7 +123,8 @@ impl Transport {
         })
     }
 
-    /// The reply is lost if this host has no connection for the inbox. What is meant for a client reaches no other role.
+    /// Sends a reply to an inbox. The reply is dropped if this host has no connection for the inbox. A reply for a client is never
+    /// sent to a peer with another role.
     fn reply(&self, inbox: &str, body: Bytes, is_for_client: bool) -> Result<()> {
         let Some((connection, id)) = read_inbox(inbox) else { return Ok(()) };
 
@@ -328,12 +330,13 @@ impl HostTransport for Transport {
         Purpose::Requests.max_payload()
     }
 
-    /// Each client numbers its own connections.
+    /// Returns `None`, since each client numbers its own connections.
     fn session(&self) -> Option<u32> {
         None
     }
 
-    /// No server stands between this host and its clients. `status` and the other members try its port.
+    /// Counts the probe as returned at once, since no server stands between this host and its clients. Its port is tested by
+    /// `status` and by the other members.
     fn send_probe(&mut self) {
         self.has_probe = true;
     }
@@ -359,7 +362,7 @@ fn read_inbox(inbox: &str) -> Option<(u64, u64)> {
     Some((u64::from_str_radix(connection, 16).ok()?, id.parse().ok()?))
 }
 
-/// A member can speak only for itself.
+/// Parses a member's answer to a status poll. Ignores a report about any other node.
 fn read_report(member: &NodeId, frame: &Frame) -> Option<Mail> {
     let report = Report::read(&frame.payload)?.map(Box::new);
     let is_of_other = report.as_ref().is_ok_and(|report| report.node != *member);

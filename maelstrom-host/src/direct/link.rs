@@ -26,14 +26,15 @@ use super::{
     members::Address,
 };
 
-/// TCP's own retries become rare, so it would be slow to notice that a partition has ended.
+/// The timeout for connecting. TCP's own retries become rare, so they would be slow to notice that a partition has ended.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
 /// A client pauses longer after this many failures in a row. There may be thousands, and each attempt can cost a host a signature.
 const QUICK_ATTEMPTS: u32 = 50;
-/// That pause, and the one after a failure that somebody has to fix.
+/// The pause between a client's attempts to connect after `QUICK_ATTEMPTS` failures, and the pause after any failure that an
+/// operator has to fix.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
-/// Enough for a resolver to give up on two name servers, and to ask a third.
+/// The timeout of a DNS lookup. It is long enough for a resolver to give up on two name servers, and to ask a third.
 const LOOKUP_TIME: Duration = Duration::from_secs(30);
 /// The pause after a failed look-up doubles up to this, since each costs a query for every search domain.
 const MAX_LOOKUP_PAUSE: Duration = Duration::from_secs(5);
@@ -52,7 +53,7 @@ pub(super) struct Link {
 struct Established {
     connection: Connection,
     run: String,
-    /// `None` within this process.
+    /// The details of a network connection. `None` for a connection within this process.
     remote: Option<Remote>,
 }
 
@@ -70,7 +71,7 @@ struct Failure {
 }
 
 impl Link {
-    /// Runs until nobody watches its state.
+    /// Keeps the link connected, until nobody watches its state any more.
     pub(super) async fn run(self) {
         select! {
             () = self.state.closed() => {}
@@ -236,7 +237,7 @@ impl Link {
 }
 
 impl Failure {
-    /// `count` is the number of failures in a row.
+    /// Returns the pause before the next attempt to connect. `count` is the number of failures in a row.
     fn pause(&self, purpose: Purpose, count: u32) -> Duration {
         if self.is_of_lookup {
             return (PAUSE * 2_u32.saturating_pow(count)).min(MAX_LOOKUP_PAUSE);

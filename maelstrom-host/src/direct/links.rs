@@ -34,20 +34,20 @@ pub(super) struct Links {
     by_member: BTreeMap<NodeId, watch::Receiver<State>>,
     routes: Routes,
     hello: Hello,
-    /// With the number of each reply's connection.
+    /// The queue of incoming replies, each tagged with its member and the number of its connection.
     replies: Arc<Queue<(NodeId, u32)>>,
 }
 
 #[derive(Clone)]
 pub(super) enum State {
-    /// The first attempt has not ended.
+    /// The first attempt to connect has not ended yet.
     New {
         has_address: bool,
     },
     Up {
         sender: Arc<Sender>,
         run: String,
-        /// Why the connection that a changed folder calls for is not up.
+        /// Why the replacement connection, which changed credentials require, is not up.
         successor_failure: Option<Error>,
     },
     Down(Error),
@@ -110,7 +110,7 @@ impl Links {
         self.states().filter_map(|(_, state)| state.sender())
     }
 
-    /// The frame is lost for each member that can't take it now.
+    /// Sends a frame to each member whose link is up. The frame is dropped for any member that can't take it now.
     pub(super) fn send_to_all(&self, frame: &Frame) {
         for sender in self.senders() {
             sender.send(frame.clone()).ok();
@@ -151,7 +151,7 @@ impl Links {
         Error::new(code, format_args!("no host of the service answers: {}", causes.join("; ")))
     }
 
-    /// Returns what is wrong with each link.
+    /// Returns for each member what is wrong with its link, or `None` if the link works.
     pub(super) fn failures(&self) -> BTreeMap<NodeId, Option<String>> {
         self.states().map(|(member, state)| (member.clone(), state.failure(member))).collect()
     }
@@ -178,7 +178,7 @@ impl State {
         if let Self::Up { sender, .. } = self { Some(Arc::clone(sender)) } else { None }
     }
 
-    /// The text begins with the member's name.
+    /// Describes what is wrong with the link, if anything is. The text begins with the member's name.
     pub(super) fn failure(&self, member: &NodeId) -> Option<String> {
         match self {
             Self::New { .. } => Some(format!("{member}: it has not answered yet")),

@@ -72,10 +72,11 @@ struct State {
     connections: ConnectionTable,
     /// The number of connections so far.
     count: u64,
-    /// This host's links tell which run answers at each other member's address.
+    /// The states of this host's links to the other members. They show which run of a host answers at each member's address.
     links: BTreeMap<NodeId, watch::Receiver<links::State>>,
     complaints: RateLimitedLog,
-    /// Apart from the others, so that whoever reaches the port can't crowd those out of the log.
+    /// The log of refused connections. It has its own rate limit, so that anyone who can reach the port can't crowd other
+    /// complaints out of the log.
     refusals: RateLimitedLog,
 }
 
@@ -106,7 +107,7 @@ impl Listener {
             .map(|accepted| (Arc::clone(&accepted.sender), accepted.purpose))
     }
 
-    /// Whether this connection is or was one of its own.
+    /// Whether this listener has accepted the connection with this number, even if that has since closed.
     pub(super) fn has_accepted(&self, connection: u64) -> bool {
         connection.wrapping_sub(self.shared.first_number) < self.shared.state().count
     }
@@ -130,7 +131,7 @@ impl Listener {
         self.shared.state().connections.backlog()
     }
 
-    /// Takes the current links to the other members.
+    /// Stores the current links to the other members, and enforces the memory limit of the connections.
     pub(super) fn tick(&self, links: BTreeMap<NodeId, watch::Receiver<links::State>>) {
         let mut state = self.shared.state();
 
@@ -301,7 +302,8 @@ impl Shared {
         error
     }
 
-    /// Returns whether to keep a frame. A wrong line may be a node's mistake, which must not cost its other lines.
+    /// Returns whether to keep an incoming frame, and logs why if not. An invalid line may be a node's mistake, so only that line
+    /// is dropped, and the node's other lines still arrive.
     fn screen(&self, folder: &Folder, sender: &Holder, frame: &Frame) -> bool {
         let check_sender = || {
             let contents = folder.contents();

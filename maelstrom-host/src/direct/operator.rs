@@ -116,7 +116,7 @@ impl OperatorTransport for Transport {
         Ok(stream::select(answer.into_stream(), progress).boxed_local())
     }
 
-    /// Each request notices the end of its own connection.
+    /// Returns a constant, since each request notices the end of its own connection.
     fn session(&self) -> Option<u64> {
         Some(0)
     }
@@ -137,7 +137,7 @@ impl OperatorTransport for Transport {
         1
     }
 
-    /// Each link does so by itself.
+    /// Does nothing, since each link reconnects by itself.
     async fn reconnect(&self) {}
 }
 

@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use crate::client::raw::Finding;
 
-/// A shorter interruption is a failover, which callers only notice as a delay.
+/// The minimum length of an interruption that counts as an outage. A shorter one is a failover, which callers only notice as a
+/// delay.
 const OUTAGE_TIME: Duration = Duration::from_secs(3);
-/// Calls wait through a shorter outage. It covers the longest startup wait, and an election.
+/// The length from which an outage counts as long. Calls wait through a shorter outage. The time covers the longest startup wait
+/// plus an election.
 const LONG_OUTAGE_TIME: Duration = Duration::from_secs(35);
 /// The time between two calls that test a failing probe.
 const TRIAL_INTERVAL: Duration = Duration::from_secs(5);

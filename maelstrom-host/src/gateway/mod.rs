@@ -45,17 +45,18 @@ use crate::{
 };
 
 const MAX_CONNECTIONS: usize = 8_192;
-/// The files that are open besides those connections.
+/// The number of file descriptors that the gateway needs besides those of its HTTP connections.
 const OTHER_FILES: usize = MAX_REFUSALS + 32;
-/// Scrapers must not use up those.
+/// The maximum number of connections to the metrics port, so that scrapers can't use up the file descriptors in `OTHER_FILES`.
 const MAX_METRICS_CONNECTIONS: usize = 8;
-/// The bodies of all open requests.
+/// The memory limit for the bodies of all open requests together.
 const MAX_REQUEST_BYTES: usize = 64 << 20;
-/// The large responses that their clients have not read yet.
+/// The memory limit for all large responses that their clients have not read yet.
 const MAX_RESPONSE_BYTES: usize = 128 << 20;
-/// Up to this size, the number of connections is enough of a bound.
+/// The size up to which a response does not count towards `MAX_RESPONSE_BYTES`. The connection limit already bounds the memory of
+/// such responses.
 const SMALL_RESPONSE_BYTES: usize = 8 << 10;
-/// The text of a crash has no limit of its own.
+/// The maximum length of a logged error. The text of a crash has no limit of its own.
 const MAX_LOGGED_CHARS: usize = 4_000;
 const CONNECT_PAUSE: Duration = Duration::from_millis(500);
 /// How long a request waits for a gateway that has not found its service yet.
@@ -70,7 +71,8 @@ struct Gateway {
     names: OwnNames,
     requests: RequestLimiter,
     responses: Budget,
-    /// The document is large, so one request for it at a time shares the connection with the calls.
+    /// A lock that allows one request for the OpenAPI document at a time. The document is large, and shares the connection with
+    /// the calls.
     openapi_turn: Mutex<()>,
     has_stopped: SetOnce<()>,
 }
@@ -244,7 +246,7 @@ impl Site for Gateway {
     }
 }
 
-/// A POST is a call at any path, since a node may have a handler such as `healthz`.
+/// Returns the HTTP methods that a path allows. A POST is a call at any path, since a node may have a handler such as `healthz`.
 fn allowed_methods(path: &str) -> &'static str {
     if path == OPENAPI_PATH || HEALTH_PATHS.contains(&path) { "GET, HEAD, POST" } else { "POST" }
 }
@@ -257,7 +259,8 @@ fn is_from_node(answer: &Answer) -> bool {
     }
 }
 
-/// Returns the number of connections that the limit then allows. With more, no file would be left to reconnect.
+/// Raises the process's limit of open files, and returns the number of HTTP connections that the limit then allows. With more
+/// connections, no file descriptor would be left for reconnecting to the service.
 pub(crate) fn raise_limit_of_files(files_of_host: usize) -> usize {
     let wanted = (MAX_CONNECTIONS + OTHER_FILES + files_of_host) as u64;
 

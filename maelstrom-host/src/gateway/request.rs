@@ -23,9 +23,9 @@ use crate::{
 
 pub(super) const USAGE: &str = "POST /TYPE sends a request, whose fields are the JSON object in the body";
 
-/// The time for a whole body, so that a trickle does not extend it.
+/// The timeout for receiving a whole request body. Sending the body slowly does not extend it.
 const BODY_TIME: Duration = Duration::from_secs(10);
-/// A NATS server ends the connection of a client whose subject is too long.
+/// The maximum length of a message type. A NATS server ends the connection of a client whose subject is too long.
 const MAX_TYPE_BYTES: usize = 255;
 
 pub(super) async fn read(request: Request, limiter: &RequestLimiter) -> Result<(RawRequest, Share), Answer> {
@@ -51,7 +51,8 @@ pub(super) fn check_head(request: &Request) -> Result<(), Answer> {
     check_source(request)
 }
 
-/// RFC 9112, 3.2, which the library leaves to its user.
+/// Fails unless the request has exactly one `Host` header, which HTTP/1.0 may omit. RFC 9112, section 3.2 requires this check, and
+/// hyper leaves it to its user.
 fn check_host<B>(request: &hyper::Request<B>) -> Result<(), Answer> {
     match request.headers().get_all("host").iter().count() {
         0 if request.version() == Version::HTTP_10 => Ok(()),
@@ -94,7 +95,8 @@ fn type_of(request: &Request) -> Result<String, Answer> {
     }
 }
 
-/// Only the bytes that have arrived count against the limit, since a client can announce any length for free.
+/// Reads a request's body, and charges it to `share`. Only the bytes that have arrived count against that limit, since a client
+/// can announce any length at no cost.
 async fn read_body(mut body: Incoming, share: &mut Share) -> Result<Vec<u8>, Answer> {
     let mut bytes = Vec::new();
 

@@ -10,7 +10,7 @@ use maelstrom::{Error, Result};
 
 pub(super) struct RequestLimiter {
     usage: Arc<Mutex<Usage>>,
-    /// The least that a request counts for. So the same limit bounds their number.
+    /// The minimum number of bytes that a request is charged, so that the memory limit also bounds the number of requests.
     bytes_per_request: usize,
 }
 

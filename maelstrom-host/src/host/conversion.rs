@@ -9,13 +9,14 @@ use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::lines::{request_line, wrap_if_keyed};
 
-/// A request of this size takes a few milliseconds at most.
+/// The maximum size of a request that is converted inline rather than on a blocking thread. That takes a few milliseconds at most.
 const MAX_INLINE_BYTES: usize = 64 << 10;
 
-/// While it is busy, the host reads nothing from clients. That keeps their order, and bounds the memory.
+/// Converts clients' requests to lines for the node, using a blocking thread for large requests. While it is busy, the host reads
+/// nothing from clients, which keeps the requests in order and bounds the memory.
 #[derive(Default)]
 pub(super) struct Converter {
-    /// With the inbox of its request.
+    /// The running conversion, with the inbox of its request.
     task: Option<(String, JoinHandle<Result<Converted>>)>,
 }
 
@@ -25,7 +26,8 @@ pub(super) struct Converted {
 }
 
 impl Converter {
-    /// Returns `None` if the result comes from [`next`](Self::next).
+    /// Converts a small request at once. For a large one, starts a background task and returns `None`; the result then comes from
+    /// [`next`](Self::next).
     pub(super) fn begin(
         &mut self,
         inbox: &str,
@@ -53,7 +55,7 @@ impl Converter {
         self.task = None;
     }
 
-    /// Returns an inbox and its request. Dropping the future loses nothing.
+    /// Waits for the background conversion, and returns the inbox with the converted request. This is cancel safe.
     pub(super) async fn next(&mut self) -> (String, Result<Converted>) {
         let Some((inbox, task)) = &mut self.task else { return pending().await };
         let request = task.await.unwrap_or_else(|error| Err(Error::crash(error)));

@@ -2,15 +2,15 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-/// This many short lives in a row are a loop.
+/// The number of short-lived node processes in a row that count as a crash loop.
 const CRASHES: usize = 3;
 const LONG_LIFE: Duration = Duration::from_secs(300);
-/// A loop is over once the node has lived twice as long as it did in the loop, and at least this long.
+/// The minimum uptime that ends a crash loop. The node also has to run twice as long as it did during the loop.
 const MIN_STEADY_LIFE: Duration = Duration::from_secs(15);
 
 #[derive(Default)]
 pub(super) struct CrashLoop {
-    /// The lengths of the latest short lives.
+    /// How long each of the latest short-lived processes ran.
     lives: VecDeque<Duration>,
 }
 

@@ -46,13 +46,13 @@ pub(super) struct Directory {
 enum Storage {
     Unseen,
     Seen {
-        /// The handle keeps the system from giving the directory's number to a new one.
+        /// An open handle to the directory. It keeps the system from reusing the inode number for a new directory.
         directory: File,
         /// The file that the node writes to, and whether another has taken its name.
         file: FileId,
         is_replaced: bool,
     },
-    /// The node has ended without its storage, so a later one has other data.
+    /// The node has ended after its storage was lost, so any storage that appears later has other data.
     Lost,
 }
 
@@ -125,7 +125,8 @@ impl Directory {
         File::open(&self.path)?.sync_all()
     }
 
-    /// A node notices nothing when its open file is deleted, moved or replaced.
+    /// Whether the node's storage has been deleted, moved or replaced. A node does not notice that itself while it has the file
+    /// open.
     pub(super) fn is_lost(&self) -> bool {
         match &self.storage {
             Storage::Unseen => false,
@@ -159,7 +160,8 @@ impl Directory {
         }
     }
 
-    /// A member that starts empty copies the data from the others. Any other node would serve without its data.
+    /// Updates the storage's state after the node's process has ended. A lost storage is forgotten for a member, which copies the
+    /// data from the others if it starts empty. It stays lost for any other node, which would serve without its data.
     pub(super) fn notice_end_of_node(&mut self, is_replicated: bool) {
         if is_replicated {
             self.storage = Storage::Unseen;
@@ -195,7 +197,7 @@ fn file_id(metadata: io::Result<fs::Metadata>) -> Option<FileId> {
     metadata.ok().map(|found| (found.dev(), found.ino()))
 }
 
-/// Only Linux tells.
+/// Whether a process has this file open. Only Linux provides that information; elsewhere this returns false.
 fn has_open(process: Pid, file: FileId) -> bool {
     let links = fs::read_dir(format!("/proc/{}/fd", process.as_raw_nonzero()));
     links.into_iter().flatten().flatten().any(|link| file_id(link.path().metadata()) == Some(file))

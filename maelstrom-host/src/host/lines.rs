@@ -15,7 +15,8 @@ use crate::transport::names::is_inbox;
 
 /// The sender of `init`.
 pub(super) const STARTER: &str = "host";
-/// The name under which the host asks for a member's status. Like the next ones it has a blank, so no node or client can have it.
+/// The sender name under which the host asks for a member's status. Like the prefixes below, it contains a space, so no node or
+/// client can have this name.
 pub(super) const WATCHER: &str = "the host";
 pub(super) const PROBER: &str = "the probe";
 /// The prefix of an operator's name. The operator's inbox follows it.
@@ -102,7 +103,7 @@ fn usual_keyed_line(sender: &str, id: &str, kind: &str, payload: &[u8]) -> Optio
         http: Option<RawJson<'k>>,
     }
 
-    /// Keeps a `null`.
+    /// Deserializes an optional field so that a JSON `null` becomes `Some`, unlike an absent field.
     fn present<'k, D: Deserializer<'k>>(value: D) -> Result<Option<RawJson<'k>>, D::Error> {
         Deserialize::deserialize(value).map(Some)
     }

@@ -66,14 +66,14 @@ use crate::{
 };
 
 const TICK: Duration = Duration::from_millis(100);
-/// After this time a batch ends, so that no flood holds up a heartbeat.
+/// The maximum time spent on one batch of events, so that a flood can't delay a heartbeat.
 const BATCH_TIME: Duration = Duration::from_millis(1);
 const BACKPRESSURE_PAUSE: Duration = Duration::from_millis(1);
 /// How long a stopping host goes on serving, until the transport and the clients know that it takes no more requests.
 const NOTICE_TIME: Duration = Duration::from_millis(600);
 /// How long a stopping host waits for the replies to its open requests, and then for its node's last output.
 const STOP_TIME: Duration = Duration::from_secs(2);
-/// A slow member gets longer, up to this.
+/// The upper bound of `STOP_TIME` after it is multiplied by a slow member's slowdown factor.
 const MAX_STOP_TIME: Duration = Duration::from_secs(10);
 /// A host that stands still this long was frozen. Shorter pauses may come from a busy machine, for which its member should slow down.
 const FREEZE_TIME: Duration = Duration::from_secs(3);
@@ -90,7 +90,8 @@ pub struct HostConfig {
     pub arguments: Vec<OsString>,
     pub timing: Timing,
     pub metrics: Vec<ListenAddress>,
-    /// Prometheus may ask by this name. `None` unless the transport has a list of addresses.
+    /// The member's name in the list of addresses, which Prometheus may use in its requests. `None` unless the transport has such
+    /// a list.
     pub listed_name: Option<ListedName>,
     /// Where the host publishes its health.
     pub verdicts: Verdicts,
@@ -101,14 +102,14 @@ pub struct HostConfig {
 struct Supervisor<T> {
     config: HostConfig,
     service: String,
-    /// Names this run.
+    /// The id of this run of the host.
     id: String,
     started: u64,
     transport: T,
     node: Node,
     crash_loop: CrashLoop,
     probe: Probe,
-    /// As of the latest tick.
+    /// Why the probe fails, as of the latest tick.
     probe_failure: Option<String>,
     requests: Requests,
     metrics: Option<Metrics>,
@@ -119,11 +120,11 @@ struct Supervisor<T> {
     converter: Converter,
     /// When the first and the latest status poll have left.
     status_polls: Option<(Instant, Instant)>,
-    /// By [`uptime`].
+    /// The time of the latest event, measured by [`uptime`].
     last_event: Duration,
     stopping: Option<Stopping>,
     complaints: RateLimitedLog,
-    /// Apart from the others, so that a client can't crowd those out of the log.
+    /// The log of problems with clients. It has its own rate limit, so that a client can't crowd other complaints out of the log.
     complaints_about_clients: RateLimitedLog,
 }
 
@@ -266,7 +267,8 @@ impl<T: HostTransport> Supervisor<T> {
         Ok(())
     }
 
-    /// Returns whether a member has stood still, with or without its host. Any other node may have state that a restart would lose.
+    /// Returns whether the node is a member that has stalled for longer than `STALL_TIME`, alone or together with its host.
+    /// Returns false for any other node, which may have state that a restart would lose.
     fn notice_stall(&mut self) -> bool {
         let now = uptime();
         let gap = now.saturating_sub(std::mem::replace(&mut self.last_event, now));
@@ -409,7 +411,7 @@ impl<T: HostTransport> Supervisor<T> {
         self.admission.complete(self.observe())
     }
 
-    /// Returns the report without its claim.
+    /// Returns this host's current report, with `claim` left at its default.
     fn observe(&self) -> Report {
         Report {
             node: self.config.id.clone(),
@@ -491,7 +493,8 @@ impl<T: HostTransport> Supervisor<T> {
     }
 }
 
-/// Unlike [`Instant`], this clock goes on while the machine is suspended. Unlike the wall clock, it never steps.
+/// Reads a monotonic clock. Unlike [`Instant`], this clock goes on while the machine is suspended. Unlike the wall clock, it never
+/// jumps.
 fn uptime() -> Duration {
     #[cfg(target_os = "linux")]
     const CLOCK: ClockId = ClockId::Boottime;

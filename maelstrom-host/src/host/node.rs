@@ -40,10 +40,10 @@ use crate::{
     transport::host_status::KnownFields,
 };
 
-/// The pause before a restart doubles from the first of these to the second.
+/// The first pause before a restart. It doubles with each restart, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
-/// After a life of this length, the pause begins anew.
+/// How long the node has to run for the pause before a restart to be reset.
 const STEADY_LIFE: Duration = Duration::from_secs(10);
 /// A member that has not answered its host for this long, times its slowdown, is stuck.
 const STUCK_TIME: Duration = Duration::from_secs(2);
@@ -52,7 +52,7 @@ const STUCK_TIME: Duration = Duration::from_secs(2);
 pub(super) type Types = BTreeMap<String, bool>;
 
 pub(super) struct Node {
-    /// The types that its latest start has declared. A program on another runtime declares none.
+    /// The message types that the node declared at its latest start. A program on another runtime declares none.
     pub(super) types: Types,
     pub(super) fields: KnownFields,
     pub(super) openapi: OpenApi,
@@ -60,13 +60,13 @@ pub(super) struct Node {
     pub(super) is_atomic: bool,
     life: Option<Life>,
     pub(super) starts: u64,
-    /// Whether its last life has ended before it accepted `init`.
+    /// Whether the node's last process ended before it accepted `init`.
     has_failed_to_start: bool,
-    /// `None` before the first life.
+    /// When the node is to be restarted. `None` until its first process has ended.
     restart_at: Option<Instant>,
     pause: Duration,
     crashes: Crashes,
-    /// The time zero of `crashes`.
+    /// The instant from which the times in `crashes` are measured.
     created: Instant,
 }
 
@@ -84,7 +84,7 @@ struct Life {
     is_on_copy: bool,
     kind: Kind,
     status: Option<Status>,
-    /// Why its status can't be read.
+    /// The error if the node's program is too old for its status to be read.
     too_old: Option<TooOld>,
     /// When the host has asked for the status, if the answer is missing.
     asked: Option<Instant>,
@@ -276,13 +276,13 @@ impl Node {
         self.life.as_ref().map_or(Ok(()), |life| life.process.check_capacity_for_client())
     }
 
-    /// After an error, the node never gets the line.
+    /// Queues a line for the node. An error is definite: the node will never get the line.
     pub(super) fn send(&self, priority: Priority, message: impl Into<Bytes>) -> Result<()> {
         let life = self.life.as_ref().ok_or_else(|| Error::temporarily_unavailable("the node is down"))?;
         life.process.send(priority, message.into())
     }
 
-    /// Takes a message to the sender of `init`. Returns whether it is the reply.
+    /// Handles a message that the node has addressed to the sender of `init`. Returns whether it is the reply to `init`.
     pub(super) fn take_init_reply(&mut self, body: &str) -> bool {
         let Some(life) = self.life.as_mut().filter(|life| life.kind == Kind::Unknown) else { return false };
         let body: Value = body.parse().unwrap_or_default();
@@ -407,7 +407,7 @@ impl Node {
         is_culprit
     }
 
-    /// Returns the pause.
+    /// Schedules a restart, doubles the pause for the next one, and returns the pause before this one.
     fn schedule_restart(&mut self) -> Duration {
         let pause = self.pause;
 
@@ -417,7 +417,8 @@ impl Node {
     }
 }
 
-/// With any other directory, the storage is the likelier cause of a failed start, and the node has named that itself.
+/// Whether a directory is empty and writable. If it is not, the storage is the likelier cause of a failed start, and the node has
+/// reported that itself.
 fn is_unused_and_writable(directory: &Path) -> bool {
     fs::read_dir(directory).is_ok_and(|mut files| files.next().is_none())
         && tempfile::tempfile_in(directory).is_ok()

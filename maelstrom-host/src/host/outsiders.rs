@@ -8,14 +8,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use maelstrom::{Body, Message, NodeId, RawMessage, driver_api::wrapper::undelivered};
 use maelstrom_admin::PREFIX;
 
-/// Nothing says that a call has arrived. So beyond this number, the oldest is forgotten, and can only time out.
+/// The maximum number of remembered calls. Nothing confirms that a call has arrived, so beyond this number the oldest is
+/// forgotten, and can only time out.
 const MAX_CALLS: usize = 100_000;
 
 #[derive(Default)]
 pub(super) struct Outsiders {
-    /// Only an operator makes new names, so this stays small.
+    /// The ids that are known to belong to nodes of the service. Only an operator adds new ids, so the set stays small.
     insiders: BTreeSet<NodeId>,
-    /// The calls to any other name.
+    /// The node's calls to receivers that are not in `insiders`, keyed by the number of the line.
     calls: BTreeMap<u64, Call>,
     last_number: u64,
 }
@@ -27,12 +28,12 @@ struct Call {
 }
 
 impl Outsiders {
-    /// Takes the ids in a host's list, or the members of a cluster.
+    /// Records ids as belonging to the service. They come from a host's list of nodes, or from the members of a cluster.
     pub(super) fn add_insiders<'n>(&mut self, ids: impl IntoIterator<Item = &'n NodeId>) {
         self.insiders.extend(ids.into_iter().cloned());
     }
 
-    /// Takes a line that the node sends, and returns its number for [`refuse`](Self::refuse).
+    /// Records a line that the node sends, and returns its number for [`refuse`](Self::refuse).
     pub(super) fn note_sent(&mut self, receiver: &str, line: &[u8]) -> u64 {
         self.last_number += 1;
 
@@ -58,7 +59,7 @@ impl Outsiders {
         serde_json::to_string(&Message { src: receiver, dest: sender, body }).ok()
     }
 
-    /// The node's next start may use the same ids for other calls.
+    /// Forgets all recorded calls, since the node may reuse their ids for other calls after a restart.
     pub(super) fn forget_calls(&mut self) {
         self.calls.clear();
     }

@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-/// A directory that exists keeps its mode, on which another user's job may rely.
+/// Creates a directory that only its owner can access. An existing directory keeps its mode, on which another user's job may rely.
 pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;

@@ -11,7 +11,8 @@ const FIRST_INTERVAL: Duration = Duration::from_millis(200);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Time is counted in ticks, so that a stall of the host does not count against its node.
+/// The schedule and the results of the host's probes of its node. Time is counted in ticks, so that a stall of the host is not
+/// blamed on the node.
 #[derive(Default)]
 pub(super) struct Probe {
     until_next: Duration,
@@ -21,7 +22,8 @@ pub(super) struct Probe {
 }
 
 impl Probe {
-    /// Returns whether a probe is due. While the host is not ready, it has a better reason to report, so that time does not count.
+    /// Advances the time by `length`, and returns whether a probe is due. Time during which the host is not ready does not count
+    /// towards the probe's timeout, since the host then has a better reason to report.
     pub(super) fn tick(&mut self, length: Duration, is_ready: bool) -> bool {
         if is_ready {
             self.since_success += length;
@@ -38,7 +40,8 @@ impl Probe {
         is_due
     }
 
-    /// The success of a client's request counts too, since a probe may wait behind many of those.
+    /// Records that a probe has succeeded. A client's successful request counts too, since a probe may be queued behind many
+    /// requests.
     pub(super) fn note_success(&mut self) {
         self.since_success = Duration::ZERO;
         self.last_success = Some(Instant::now());

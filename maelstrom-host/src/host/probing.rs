@@ -19,7 +19,8 @@ use crate::{
     transport::{HostTransport, host_status::SUCCESS_AGE},
 };
 
-/// A node delays its first messages while its peers start, and a probe would end that wait.
+/// How long after the node's start the host waits before it sends a probe. A node delays its first messages while its peers start,
+/// and a probe would end that wait.
 const STARTUP_TIME: Duration = Duration::from_secs(1);
 
 impl<T: HostTransport> Supervisor<T> {
@@ -52,7 +53,8 @@ impl<T: HostTransport> Supervisor<T> {
         }
     }
 
-    /// A client that gets this answer has itself tested the way to the host and back.
+    /// Answers a client's probe with `$probe_ok`, or with the reason why the node does not serve. By receiving the answer, the
+    /// client has itself tested the path to the host and back.
     pub(super) fn answer_probe(&self, inbox: &str) -> Result<()> {
         let error = match check_serving(&self.observe()) {
             Ok(()) => self.failure_of_probe().map(Error::temporarily_unavailable),
@@ -65,8 +67,8 @@ impl<T: HostTransport> Supervisor<T> {
         self.transport.reply_to_client(inbox, body.as_bytes(), error.as_ref())
     }
 
-    /// A follower can't see that its leader still loads the data, but the leader's host says so. In that
-    /// case, allowing more time would only hide the wait.
+    /// Returns why the probe fails, if it does. A follower can't see that its leader is still loading the data, but the leader's
+    /// host reports it. That cause is named as soon as the probe is late, since allowing more time would only hide the wait.
     fn failure_of_probe(&self) -> Option<String> {
         let idle_leader = self.node.status().and_then(|own| self.neighbours.idle_leader_of(own));
 

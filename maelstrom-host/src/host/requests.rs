@@ -10,17 +10,18 @@ use maelstrom::Error;
 use super::{metrics::RequestMetrics, node::Types};
 use crate::transport::budget::{Budget, Reservation};
 
-/// An older request is a long poll, or a one-way message, which gets no reply. A stopping host waits for neither.
+/// The time within which an ordinary request gets its reply. An older request is a long poll, or a one-way message, which gets no
+/// reply. A stopping host waits for neither.
 const USUAL_TIME: Duration = Duration::from_secs(10);
 /// A request is forgotten after this time, so it gets no error if the node ends. A later reply is still delivered.
 const MEMORY: Duration = Duration::from_secs(120);
-/// With more open requests, they are forgotten after [`USUAL_TIME`].
+/// The number of open requests above which requests are forgotten after only [`USUAL_TIME`].
 const MAX_LONG_REQUESTS: usize = 100_000;
-/// A further request is served, but forgotten at once.
+/// The memory limit for tracking open requests. A request beyond it is served, but not tracked.
 const MAX_OPEN_BYTES: usize = 64 << 20;
 
 pub(super) struct Requests {
-    /// By their inboxes.
+    /// The open requests, keyed by their inboxes.
     open: HashMap<String, Open>,
     budget: Budget,
     pub(super) totals: Totals,

@@ -18,7 +18,8 @@ pub(super) fn path(data: &Path) -> PathBuf {
     data.join("host.stamp")
 }
 
-/// Without a stamp, a directory counts as the original. So removing it is how an operator vouches for a moved directory.
+/// Whether the stamp file shows that a data directory is a copy. A directory without a stamp counts as the original, so an
+/// operator confirms a moved directory by removing the stamp.
 pub(super) fn is_copy(data: &Path) -> bool {
     let differs = || {
         // One handle for both, since a renewal may come between.

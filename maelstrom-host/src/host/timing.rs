@@ -8,7 +8,7 @@ const ELECTION_TIMEOUT_VARIABLE: &str = "MAELSTROM_ELECTION_TIMEOUT";
 const STARTUP_WAIT_VARIABLE: &str = "MAELSTROM_STARTUP_WAIT";
 
 const MAX_ELECTION_TIMEOUT_MS: u64 = 89_000;
-/// The typed client retries for this long, and a call should outlast the wait.
+/// The exclusive upper bound of the startup wait. The typed client retries for this long, and a call should outlast the wait.
 const STARTUP_WAIT_LIMIT_MS: u64 = 30_000;
 
 // Fields of `$deployment`. The member has the defaults.
@@ -35,7 +35,8 @@ pub struct Timing {
     startup_wait_ms: Option<u64>,
 }
 
-/// The error of `clap` names only the flag, wherever the value came from.
+/// Returns a function that adds the name of an environment variable to an error. The error of `clap` names only the flag, wherever
+/// the value came from.
 fn naming(variable: &str) -> impl Fn(String) -> String {
     move |error| format!("check the flag or `{variable}`: {error}")
 }

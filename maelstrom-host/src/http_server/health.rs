@@ -9,7 +9,7 @@ const HEALTH_PATH: &str = "/healthz";
 const READINESS_PATH: &str = "/readyz";
 pub(crate) const HEALTH_PATHS: [&str; 3] = [LIVENESS_PATH, HEALTH_PATH, READINESS_PATH];
 
-/// The error says what is wrong.
+/// The result of a health check. The error says what is wrong.
 pub(crate) type Verdict = Result<(), String>;
 
 /// Answers a request if it is a health check. `/readyz` needs both verdicts.

@@ -41,7 +41,8 @@ pub(crate) const MAX_REFUSALS: usize = 32;
 
 /// The time in which a client has to read more of a response, or to send the head of its next request.
 const IDLE_TIME: Duration = Duration::from_secs(30);
-/// A client's reading shows only when a part of this buffer is free. The system would let it grow to megabytes.
+/// The size of each socket's send buffer. The server notices that a client reads only when part of this buffer becomes free, and
+/// the system would let it grow to megabytes.
 const SEND_BUFFER_BYTES: usize = 256 << 10;
 const MAX_HEAD_BYTES: usize = 16 << 10;
 const LINGER_TIME: Duration = Duration::from_secs(1);
@@ -54,7 +55,7 @@ pub(crate) type Request = hyper::Request<Incoming>;
 pub(crate) type Response = hyper::Response<Full<Bytes>>;
 
 pub(crate) trait Site: Send + Sync + 'static {
-    /// The future has to bound its own time. It is dropped if the client disconnects.
+    /// Returns the response to a request. The future has to enforce its own timeout. It is dropped if the client disconnects.
     fn respond(&self, request: Request) -> impl Future<Output = Response> + Send;
 }
 
@@ -63,7 +64,7 @@ pub(crate) struct Server {
     pub(crate) address: SocketAddr,
     max_connections: usize,
     idle_time: Duration,
-    /// Each connection has a receiver.
+    /// Tells the connections to stop. Each connection holds a receiver, so this also counts them.
     stop: watch::Sender<()>,
 }
 

@@ -14,10 +14,11 @@ use tokio::{io::AsyncWrite, net::TcpStream, select, time::sleep};
 /// for this long.
 const HALF_CLOSE_TIME: Duration = Duration::from_secs(3);
 
-/// A shared reference writes, so the socket can be watched while the library has it.
+/// A connection's socket, with the time since which it is idle. I/O works through a shared reference, so the socket can be watched
+/// while hyper uses it.
 pub(super) struct Socket<'s> {
     stream: &'s TcpStream,
-    /// `None` while the client waits for a response.
+    /// Since when the connection has been idle. `None` while the client waits for a response.
     idle_since: Mutex<Option<Instant>>,
 }
 
@@ -100,7 +101,7 @@ impl AsyncWrite for &Socket<'_> {
         Poll::Ready(Ok(()))
     }
 
-    /// That is left to the owner of the stream.
+    /// Does nothing. Shutting down is left to the owner of the stream.
     fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
         Poll::Ready(Ok(()))
     }

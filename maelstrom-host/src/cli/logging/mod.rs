@@ -24,7 +24,7 @@ static IS_JOURNAL: LazyLock<bool> = LazyLock::new(|| {
     env::var("JOURNAL_STREAM").is_ok_and(|stream| identify_stderr().is_ok_and(|own| own == stream))
 });
 
-/// Waits a while for the last lines, when it is dropped.
+/// A guard that, when it is dropped, waits a limited time for the queued log lines to be written.
 #[must_use]
 pub struct LogGuard(());
 
@@ -40,7 +40,8 @@ pub fn init(program: &str) -> LogGuard {
     LogGuard(())
 }
 
-/// A node may quote a client's line breaks, so its mark keeps any of its lines from passing for one of the host.
+/// Logs a line of the node with the prefix `node:`. A node may quote a client's line breaks, so without the prefix its lines could
+/// be mistaken for the host's.
 pub(crate) async fn log_for_node(text: &str) {
     QUEUE.push_with_backpressure(line(Level::INFO, &format!("node: {text}"))).await;
 }

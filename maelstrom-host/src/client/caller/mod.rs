@@ -35,20 +35,22 @@ use crate::{
 /// The engine's name for whichever node gets a request.
 pub(super) const SERVICE: &str = "the service";
 
-/// An attempt may have gone to a machine that has fallen silent, so the next one comes soon.
+/// The default timeout of one attempt. It is short, since the attempt may have gone to a machine that has fallen silent.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
-/// For a call that sets its own timeout. Time bounds the retries of the others.
+/// The default number of retries. It matters for a call that sets its own timeout; the retries of other calls are bounded by time.
 const RETRIES: u32 = 24;
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 /// The timeout if there is no second attempt.
 const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
-/// The connections have their tasks on this thread. They get a turn after this many calls or attempts, or a burst would silence them.
+/// The number of calls or attempts after which the caller yields to the runtime. The connections' tasks run on the same thread,
+/// and a burst would otherwise starve them.
 const BATCH: usize = 128;
 
 /// Starts the task of a call. Only the function is `Send`, since generated clients are not.
 pub(super) type Job = Box<dyn FnOnce(&Scope<'_>, Finished) + Send>;
-/// The deliveries of results. They wait until the messages of their calls have left, since the program may end with its last call.
+/// Callbacks that deliver the results of finished calls. They run only after the messages of those calls have been sent, since the
+/// program may exit as soon as its last call returns.
 pub(super) type Finished = Rc<RefCell<Vec<Box<dyn FnOnce()>>>>;
 
 /// What a [`Job`] can use.
@@ -73,7 +75,8 @@ pub(super) struct Caller<T> {
     transport: T,
     attempts: Attempts,
     next_round: Duration,
-    /// The rounds since a host was ready, or since the client has moved on for that reason.
+    /// The number of status polling rounds since a host was last ready, or since the client last changed its connection because
+    /// none was.
     unserved_rounds: u32,
     must_move: bool,
     /// Why the latest status was refused.
@@ -209,7 +212,8 @@ impl<T: ClientTransport> Caller<T> {
         }
     }
 
-    /// Returns the likely reason if the client knows no host. Beside one that is too old, another may still answer.
+    /// Returns the likely reason why the client knows no host. The error is temporary even if a host was refused as too old, since
+    /// another host may still answer.
     fn why_silent(&self) -> Error {
         match &self.refused_host {
             Some(too_old) => Error::temporarily_unavailable(too_old.text()),
@@ -296,7 +300,7 @@ impl<T: ClientTransport> Caller<T> {
         }
     }
 
-    /// Sends what the engine has put out at the time `since`.
+    /// Sends a request to the best host. `since` is the time at which the engine produced the request.
     async fn send(
         &mut self,
         since: Duration,
@@ -329,7 +333,7 @@ impl<T: ClientTransport> Caller<T> {
         self.engine.receive_str(now, &line);
     }
 
-    /// Returns the time for a step of the engine.
+    /// Returns the current time for a step of the engine, and sets `output_since` unless it is set already.
     fn begin_step(&mut self) -> Duration {
         let now = self.clock.now();
 

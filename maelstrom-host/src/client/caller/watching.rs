@@ -42,7 +42,7 @@ impl<T: ClientTransport> Caller<T> {
         Ok(self)
     }
 
-    /// Begins a round, if one is due.
+    /// Begins a round of status polling, if one is due.
     pub(super) async fn watch_hosts(&mut self) {
         let now = self.follow_session();
         if now < self.next_round {
@@ -65,7 +65,7 @@ impl<T: ClientTransport> Caller<T> {
         self.transport.ask_for_statuses().await;
     }
 
-    /// Returns the time.
+    /// Checks whether the transport has a new session, and if so makes a status poll due at once. Returns the current time.
     pub(super) fn follow_session(&mut self) -> Duration {
         let now = self.clock.now();
 
@@ -76,7 +76,7 @@ impl<T: ClientTransport> Caller<T> {
         now
     }
 
-    /// Leaves a connection that is closing, or on which no host is ready. New attempts wait meanwhile.
+    /// Reconnects if the current connection is closing, or has no ready host. New attempts wait meanwhile.
     pub(super) async fn move_if_due(&mut self) {
         if !self.must_move {
             return;
@@ -100,14 +100,15 @@ impl<T: ClientTransport> Caller<T> {
         self.unserved_rounds = 0;
     }
 
-    /// Waits briefly for a status, if all have expired.
+    /// Waits briefly for a host's status, if all known statuses have expired.
     pub(super) async fn await_host(&mut self) {
         let now = self.clock.now();
 
         self.receive_until(ROUND, |caller| caller.attempts.hosts.best(now).is_some()).await;
     }
 
-    /// Takes events without sending attempts. Returns whether the condition has come to hold in time.
+    /// Handles the transport's events, without sending attempts, until `condition` holds or `limit` has passed. Returns whether
+    /// the condition holds.
     async fn receive_until(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
         let end = self.clock.now() + limit;
 

@@ -5,7 +5,7 @@ use prometheus::{IntGaugeVec, Opts, Registry};
 use super::{NO_LABELS, register};
 use crate::rules::{disk::DiskUse, report::Report};
 
-/// Each has no value while the host does not know it.
+/// The gauges of disk use. A gauge has no value while the host does not know it.
 pub(super) struct DiskMetrics {
     stored_bytes: IntGaugeVec,
     free_bytes: IntGaugeVec,

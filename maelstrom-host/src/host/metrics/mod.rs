@@ -27,17 +27,18 @@ use crate::{
     rules::{STATUS_POLL_INTERVAL, Trust, report::Report},
 };
 
-/// Scrapers must not use up the files that the host needs.
+/// The maximum number of connections to the metrics port, so that scrapers can't use up the host's file descriptors.
 const MAX_CONNECTIONS: usize = 64;
-/// In seconds, from a fast sync to a long poll.
+/// The histogram buckets for durations, in seconds. They range from a fast sync to a long poll.
 const BUCKETS: [f64; 15] =
     [0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0];
-/// A shorter problem may only be another host's outdated report.
+/// How long problems have to last before the gauge shows them. A shorter problem may only come from another host's outdated
+/// report.
 const LASTING_TIME: Duration = STATUS_POLL_INTERVAL.saturating_mul(5);
 const NO_LABELS: &[&str] = &[];
 
 type Gauge = GenericGauge<AtomicU64>;
-/// Unlike a gauge, it can have no value.
+/// A vector of gauges. Unlike a single gauge, it can have no value.
 type Gauges = GenericGaugeVec<AtomicU64>;
 
 pub(super) struct Metrics {
@@ -138,7 +139,7 @@ impl Metrics {
         RequestMetrics::new(&self.registry)
     }
 
-    /// Scrapes run on the same thread, so none sees half of an update.
+    /// Updates the metrics from the host's report. Scrapes run on the same thread, so none sees a partial update.
     pub(super) fn update(&mut self, report: &Report, is_healthy: bool, problems: usize) {
         self.healthy.set(is_healthy.into());
         self.restarts.inc_by(report.restarts - self.restarts.get());
@@ -189,7 +190,7 @@ impl Metrics {
         }
     }
 
-    /// Takes the body of a message from the node's runtime.
+    /// Records the sync durations in `body`, which is the body of a message from the node's runtime.
     pub(super) fn add_sync_times(&self, body: &str) -> Result<()> {
         #[derive(Deserialize)]
         struct SyncTimes {

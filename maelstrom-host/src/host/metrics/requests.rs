@@ -11,9 +11,10 @@ use serde::Deserialize;
 use super::{durations, register};
 use crate::host::lines::Typed;
 
-/// The label of all types without their own.
+/// The label for all message types that have no label of their own.
 const OTHER: &str = "$other";
-/// A node with a fallback may accept anything.
+/// The maximum number of undeclared message types that get a label of their own. A node with a fallback handler may accept any
+/// type.
 const MAX_UNDECLARED_TYPES: usize = 100;
 const MAX_UNDECLARED_TYPE_BYTES: usize = 64;
 const MAX_STANDARD_CODE: i64 = 30;
@@ -28,7 +29,7 @@ pub(in crate::host) struct RequestMetrics {
 
 struct Series {
     count: IntCounter,
-    /// A one-way message has none.
+    /// The histogram of request durations. `None` for a one-way message.
     durations: Option<Histogram>,
 }
 
@@ -63,7 +64,7 @@ impl RequestMetrics {
         self.by_type.insert(kind.into(), Series { count, durations });
     }
 
-    /// Returns the type for [`end`](Self::end), unless no reply is to come.
+    /// Records the arrival of a request. Returns the type to pass to [`end`](Self::end), or `None` if no reply is expected.
     pub(in crate::host) fn begin(&self, kind: &str, payload: &[u8]) -> Option<Box<str>> {
         let kind = if kind == KEYED { inner_type(payload).unwrap_or(OTHER.into()) } else { kind.into() };
 

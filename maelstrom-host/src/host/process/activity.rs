@@ -31,7 +31,8 @@ use crate::rules::{
     failing_timers::FailingTimers,
 };
 
-/// An activity blocks its node after this many ticks of the host, which take 10 s. A clock would also count a suspension of the machine.
+/// The number of host ticks (10 s in all) after which an unchanged activity counts as blocking its node. A clock would also count
+/// a suspension of the machine.
 const TICKS_UNTIL_BLOCKED: u64 = 100;
 /// The signals that a process brings upon itself.
 const FAULTS: [Signal; 7] =
@@ -46,7 +47,7 @@ pub(in crate::host) struct Activity {
 pub(in crate::host) struct ActivityFile {
     file: File,
     latest: Option<Activity>,
-    /// For how many ticks that has not changed.
+    /// The number of ticks for which the latest activity has not changed.
     ticks: u64,
     pub(in crate::host) failing_timers: Vec<FailingTimers>,
     pub(in crate::host) storage: Option<StorageState>,
@@ -88,7 +89,8 @@ impl ActivityFile {
         self.latest.as_ref().filter(|_| self.ticks == TICKS_UNTIL_BLOCKED).map(|activity| &activity.work)
     }
 
-    /// Reads the line anew, since `status` asks for it right after a member has checked the data.
+    /// Returns the fields with entries that the node's program can't change. It reads them from the file again, since `status`
+    /// asks for them right after a member has checked the data.
     pub(in crate::host) fn unwritable(&self) -> Vec<Unwritable> {
         self.read(UNWRITABLE).unwrap_or_default()
     }
@@ -126,7 +128,7 @@ impl ActivityFile {
     }
 }
 
-/// In memory, so that no handler waits for a disk.
+/// Creates an anonymous file in memory, so that no handler waits for a disk when it writes to the file.
 #[cfg(target_os = "linux")]
 fn unnamed_file() -> io::Result<File> {
     use rustix::fs::{MemfdFlags, memfd_create};

@@ -20,12 +20,12 @@ use tokio::{
 
 use super::pipes::BUFFER_BYTES;
 
-/// What a waiting line takes besides its text.
+/// The memory overhead of a queued line, in addition to its text.
 pub(super) const BYTES_PER_LINE: usize = 256;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::host) enum Priority {
-    /// For `init`, and the lines of nodes.
+    /// The priority of `init`, and of messages from nodes.
     High,
     Low,
 }

@@ -45,9 +45,10 @@ const MAX_WAITING_BYTES: usize = 64 << 20;
 const MAX_WAITING_BYTES_FOR_CLIENTS: usize = 32 << 20;
 /// How long a node may go on after its output has ended.
 const EXIT_TIME: Duration = Duration::from_secs(5);
-/// How long the output may go on after the node has ended, since a child of the node may keep the pipes open.
+/// How many intervals the host keeps reading output after the node has ended. A limit is needed, since a child of the node may
+/// keep the pipes open.
 const DRAIN_INTERVALS: usize = 10;
-/// That time is counted in these intervals, so that a stall of the host costs no output.
+/// The length of one of the `DRAIN_INTERVALS`. The time is counted in intervals, so that a stall of the host loses no output.
 const DRAIN_INTERVAL: Duration = Duration::from_millis(50);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -113,7 +114,7 @@ impl Process {
         Ok(())
     }
 
-    /// After an error, the node never gets the line.
+    /// Queues a line for the node's stdin. An error is definite: the node will never get the line.
     pub(super) fn send(&self, priority: Priority, line: Bytes) -> Result<()> {
         self.check_capacity(MAX_WAITING_BYTES)?;
 

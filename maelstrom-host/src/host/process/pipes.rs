@@ -16,12 +16,12 @@ use crate::{
     },
 };
 
-/// Further output waits in the node.
+/// The capacity for output of the node that the host has not handled yet. Further output waits in the node.
 const MAX_UNREAD_BYTES: usize = 8 << 20;
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
 /// What is kept of the end of a line that is too long. Its receiver may be named there.
 pub(in crate::host) const TAIL_BYTES: usize = 4 << 10;
-/// As much as the runtime reads at once.
+/// The size of the buffers for the node's pipes. It equals what the node's runtime reads at once.
 pub(super) const BUFFER_BYTES: usize = 64 << 10;
 
 pub(super) async fn read_output(

@@ -26,7 +26,8 @@ const LIBRARY_PING_INTERVAL: Duration = Duration::from_secs(5);
 /// The time for the handshake with one server, which takes four round trips with TLS.
 pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
-/// With the times above, these end well within the minute that a key leaves for the way to its node.
+/// The maximum number of attempts to reconnect. With the timeouts above, they end well within the minute that an idempotency key
+/// allows for the transit to its node.
 const RECONNECTS: usize = 6;
 /// How long a message waits for free space in the queue.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -65,7 +66,7 @@ impl Outgoing {
 }
 
 impl Connection {
-    /// Fails if no server accepts it now.
+    /// Connects to NATS. Fails if no server accepts the connection now.
     pub(crate) async fn open(options: &Options, default_user: &str) -> Result<Self> {
         Self::connect(options, options.identity(default_user)?).await
     }
@@ -163,7 +164,7 @@ impl Connection {
         self.is_up() && self.keepalive.has_grace()
     }
 
-    /// The subscription ends when the connection gives up.
+    /// Subscribes to a subject. The subscription ends when the connection gives up reconnecting.
     pub(crate) async fn subscribe(&self, subject: String) -> Result<Subscriber> {
         self.client
             .subscribe(subject)
@@ -171,7 +172,7 @@ impl Connection {
             .map_err(|error| Error::crash(format_args!("subscribing: {error}")))
     }
 
-    /// After an error, which is definite, the message never leaves.
+    /// Publishes a message. An error is definite: the message will never be sent.
     pub(crate) async fn publish(
         &self,
         Outgoing { subject, reply, headers, payload }: Outgoing,

@@ -21,7 +21,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// Time is counted in these intervals, so that a stall of this process does not count against the server.
+/// The interval between pings. Time is counted in these intervals, so that a stall of this process is not blamed on the server.
 pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(250);
 /// The server counts as gone after this many intervals without a byte.
 const MAX_SILENT_INTERVALS: usize = 6;
@@ -32,7 +32,8 @@ const BYTES_PER_INTERVAL: usize = 100_000;
 
 pub(crate) struct Keepalive {
     client: Client,
-    /// The library has no method for a ping, but sends one whenever a subscription is drained.
+    /// A subscription that exists only to be drained. The library has no method for a ping, but sends one whenever a subscription
+    /// is drained.
     drained: Mutex<Subscriber>,
     /// The number of intervals from now in which no reply can be expected.
     grace: AtomicUsize,
@@ -63,7 +64,7 @@ impl Keepalive {
         timeout(PING_INTERVAL, async { self.drained.lock().await.drain().await }).await.ok();
     }
 
-    /// Returns whether this interval is one of grace.
+    /// Uses up one interval of the grace period. Returns false if none was left.
     fn use_grace(&self) -> bool {
         self.grace.try_update(Relaxed, Relaxed, |intervals| intervals.checked_sub(1)).is_ok()
     }

@@ -218,7 +218,7 @@ impl Options {
     }
 }
 
-/// Without what may be secret.
+/// Shows only the service's name, since the other options may be secret.
 impl fmt::Debug for Options {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Options").field("service", &self.service).finish_non_exhaustive()
@@ -233,7 +233,7 @@ pub(crate) fn warn_of_ignored_variables() {
     }
 }
 
-/// A text that would not become UTF-8 was never encoded.
+/// Decodes percent-encoding. If the result would not be UTF-8, the text was never encoded, and is returned unchanged.
 fn percent_decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8().unwrap_or(text.into()).into_owned()
 }

@@ -19,7 +19,7 @@ use crate::connection::{Connection, Outgoing};
 pub(crate) const SMALL_PIECE_BYTES: usize = 64 << 10;
 
 const HEADER: &str = "Maelstrom-Piece";
-/// Headers count for `max_payload`.
+/// The space that each piece reserves for its headers, which count towards `max_payload`.
 const HEADER_BYTES: usize = 128;
 /// The number of messages that can be incomplete at once. A further one replaces the oldest.
 const MAX_INCOMPLETE: usize = 8;
@@ -40,7 +40,8 @@ pub(crate) async fn publish(connection: &Connection, message: Outgoing) -> Resul
     publish_within(connection, message, usize::MAX).await
 }
 
-/// All pieces are queued before it returns, so no later message overtakes this one.
+/// Publishes a message, split into pieces if it exceeds `piece_bytes` or the server's limit. All pieces are queued before this
+/// returns, so no later message overtakes this one.
 pub(crate) async fn publish_within(
     connection: &Connection,
     message: Outgoing,

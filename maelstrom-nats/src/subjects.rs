@@ -63,7 +63,7 @@ impl Subjects {
         format!("{}operator.{operation}.{node}", self.prefix)
     }
 
-    /// The inverse of [`request`](Self::request) and [`direct`](Self::direct).
+    /// Returns the message type in a subject that [`request`](Self::request) or [`direct`](Self::direct) has made.
     pub(crate) fn type_of<'s>(&self, subject: &'s str) -> Option<&'s str> {
         let subject = subject.strip_prefix(&self.prefix)?;
         subject.strip_prefix("request.").or_else(|| Some(subject.strip_prefix("direct.")?.split_once('.')?.1))
@@ -76,7 +76,7 @@ impl Subjects {
         direct.map_or_else(|| subject.to_owned(), |(_, kind)| self.direct("*", kind))
     }
 
-    /// The inverse of [`operation`](Self::operation).
+    /// Returns the operation's name in a subject that [`operation`](Self::operation) has made.
     pub(crate) fn operation_of<'s>(&self, subject: &'s str) -> Option<&'s str> {
         subject.strip_prefix(&self.prefix)?.strip_prefix("operator.")?.split('.').next()
     }

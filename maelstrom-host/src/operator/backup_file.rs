@@ -29,10 +29,10 @@ const VERSION: u64 = 1;
 /// The maximum size of the header. No more of a file that is not a backup is parsed, since a `Value` takes
 /// many times the memory of its text.
 const MAX_HEADER_BYTES: usize = 64 << 10;
-/// A record has to fit in one entry of the log, between brackets.
+/// The maximum size of a record. It has to fit into one entry of the log, between brackets.
 pub(super) const MAX_RECORD_BYTES: usize = MAX_BATCH_BYTES - "[]".len();
 
-/// The files that have these lines.
+/// The kinds of file that use this line format.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Format {
     #[serde(rename = "maelstrom backup")]
@@ -42,7 +42,7 @@ pub(super) enum Format {
     Export,
 }
 
-/// A reader ignores the fields that it does not know, so an optional one needs no new version.
+/// The header of a backup file. A reader ignores the fields that it does not know, so a new optional field needs no new version.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Header {
     format: Format,
@@ -57,7 +57,7 @@ pub(super) struct Header {
     pub(super) source: Source,
 }
 
-/// Whose data a backup has.
+/// Where the data of a backup comes from.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Source {
@@ -74,7 +74,7 @@ pub(super) struct Summary {
 }
 
 pub(super) struct Writer<W> {
-    /// What errors call the file.
+    /// The name of the file in error messages.
     name: String,
     file: W,
     checksum: Hasher,
@@ -82,7 +82,7 @@ pub(super) struct Writer<W> {
 }
 
 pub(super) struct Reader<R> {
-    /// What errors call the file.
+    /// The name of the file in error messages.
     name: String,
     file: R,
     checksum: Hasher,

@@ -37,7 +37,7 @@ enum Attempt {
 }
 
 impl<T: OperatorTransport> Operator<T> {
-    /// The backup has all writes that were acknowledged before the call.
+    /// Writes a backup of the service, taken from its leader. It has all writes that were acknowledged before the call.
     pub(super) async fn back_up_service(&self, destination: &Destination) -> Result<Summary> {
         // A failover costs the chunks so far, since another member has no copy of that moment.
         let attempt = async || {
@@ -47,7 +47,7 @@ impl<T: OperatorTransport> Operator<T> {
         self.until_written(async || self.retry(RETRY_TIMEOUT, &attempt).await).await
     }
 
-    /// The backup has all writes that have reached this member.
+    /// Writes a backup of one running member. It has all writes that have reached this member.
     pub(super) async fn back_up_member(&self, member: &NodeId, destination: &Destination) -> Result<Summary> {
         const OTHERWISE: &str = "stop its host, and use `--directory DIR` on its machine";
         check_id(member)?;

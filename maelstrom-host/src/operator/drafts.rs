@@ -17,10 +17,10 @@ use crate::cli::signals::Signals;
 
 /// A shell reports a program that a signal has ended with this status plus the signal's number.
 const SIGNAL_STATUS: i32 = 128;
-/// The command may add a file to a directory while that is being removed.
+/// The maximum number of attempts to remove a draft. The command may add a file to a directory while that is being removed.
 const MAX_REMOVALS: usize = 100;
 
-/// Once a signal has come, this stays locked until the process has ended.
+/// The drafts to remove on a signal. Once a signal has arrived, the mutex stays locked until the process has ended.
 static DRAFTS: Mutex<Drafts> = Mutex::new(Drafts { paths: Vec::new(), is_watching: false });
 
 struct Drafts {

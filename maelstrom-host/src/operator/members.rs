@@ -20,7 +20,7 @@ use crate::{
     transport::{OperatorTransport, names::check_id},
 };
 
-/// A new member has to copy all data first.
+/// The timeout for adding or removing a member. It is long, since a new member has to copy all data first.
 const CHANGE_TIME: Duration = Duration::from_secs(600);
 
 impl<T: OperatorTransport> Operator<T> {
@@ -126,7 +126,8 @@ impl<T: OperatorTransport> Operator<T> {
         .await
     }
 
-    /// The error is final, because a change that waits for a lost majority would never end.
+    /// Waits for a leader that runs the service, and returns its report. The error is not retried, because a membership change
+    /// that waits for a lost majority would never end.
     async fn serving_leader(&self) -> Result<Report> {
         let leader = self.retry(RETRY_TIMEOUT, async || {
             let reports = self.poll_status().await?;

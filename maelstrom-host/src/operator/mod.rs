@@ -41,11 +41,11 @@ const STATUS_POLL_TIME: Duration = Duration::from_millis(2_500);
 /// How long a status poll waits after the first answer for a host that nobody has mentioned. The time that
 /// the first answer took is added.
 const STRANGER_TIME: Duration = Duration::from_millis(100);
-/// A member gives up a little earlier, and says why.
+/// The timeout for a member's reply. The member itself gives up a little earlier, and replies with the reason.
 const REPLY_TIME: Duration = Duration::from_secs(12);
 /// How long a command waits for hosts that are starting, or for an election.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
-/// No slowdown lengthens a wait beyond this.
+/// The upper bound of any timeout after it is multiplied by the slowdown factor.
 const MAX_WAIT: Duration = Duration::from_mins(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -66,7 +66,8 @@ impl<T: OperatorTransport> Operator<T> {
         Ok(Self { transport, service, slowdown: Cell::new(1), progress })
     }
 
-    /// Fails if nobody answers on any way. Hosts leave a server that has lost its routes.
+    /// Polls the hosts for their reports, trying each server in turn, since hosts leave a server that has lost its routes. Fails
+    /// if no host answers through any of them.
     async fn poll_status(&self) -> Result<Reports> {
         for _ in 1..self.transport.ways() {
             if let Ok(reports) = self.poll_status_here().await {

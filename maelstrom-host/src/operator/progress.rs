@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use crate::cli::console::note;
 
-/// A shorter wait is not worth a line.
+/// How long a command waits before it prints what it is waiting for.
 pub(super) const QUIET_TIME: Duration = Duration::from_secs(3);
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 

@@ -6,7 +6,8 @@ use tokio::time::sleep;
 use super::{Operator, PAUSE};
 use crate::{rules::report::Report, transport::OperatorTransport};
 
-/// Founds the cluster of a single member, which has nobody whose data it could miss. Fails for one of several, which could never serve.
+/// Creates the cluster of a service with a single member, which is safe because no other member can have data. Fails if the
+/// directory belongs to one of several members, which could never serve alone.
 pub(crate) async fn operate_single<T: OperatorTransport>(
     service: Option<&str>,
     connect: impl AsyncFn() -> Result<T>,

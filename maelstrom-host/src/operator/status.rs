@@ -58,7 +58,7 @@ struct Row {
     copies: Option<Vec<KeptCopy>>,
 }
 
-/// The most precise word for a node.
+/// A node's state as `status` shows it: the most specific of its role as a member and the state of its process.
 #[derive(Clone, Copy, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Standing {
@@ -99,7 +99,8 @@ impl<T: OperatorTransport> Operator<T> {
         Ok(Status::of(&reports, &Health::of(&reports, Some(&view))))
     }
 
-    /// A check may take long, so only a member that has just answered is waited for.
+    /// Asks a member to check whether it can start the service on the current data. A check may take long, so the member first has
+    /// to answer a status request promptly.
     async fn check_data(&self, node: &NodeId) -> Option<DataCheck> {
         timeout(self.lengthen(STATUS_POLL_TIME), self.call(node, &GetStatus {})).await.ok()?.ok()?;
         self.call(node, &CheckData {}).await.ok()

@@ -19,7 +19,7 @@ use crate::direct::{
 };
 
 const DAY: Duration = Duration::from_hours(24);
-/// An authority is replaced when its key has leaked, and never because of its age.
+/// The validity period of a certificate authority. An authority is replaced when its key has leaked, and never because of its age.
 pub(super) const LIFETIME: Duration = DAY.saturating_mul(100 * 365);
 
 pub(super) struct Authority {
@@ -116,7 +116,8 @@ fn parameters(service: &str, role: &str, name: &str, lifetime: Duration) -> Cert
     parameters
 }
 
-/// Handshakes share a thread with heartbeats, and with rcgen's default curve, P-384, each takes milliseconds.
+/// Generates a P-256 key. With rcgen's default curve, P-384, each handshake takes milliseconds, on the thread that also carries
+/// heartbeats.
 fn new_key() -> Result<KeyPair> {
     KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(Error::crash)
 }

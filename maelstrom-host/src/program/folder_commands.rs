@@ -125,7 +125,7 @@ impl FolderCommand {
         }
     }
 
-    /// Returns the change and the next step.
+    /// Runs the command. Returns a text that says what has changed, and what to do next.
     fn change_folders(self) -> Result<String> {
         match self {
             Self::Setup { directory, members, service, validity } => {
@@ -266,7 +266,8 @@ fn warn_of_changes(former: &Members, members: &Members) {
     }
 }
 
-/// A unit is written only once.
+/// Warns about each systemd unit whose metrics port differs from the one that Prometheus expects. A unit is written only once, so
+/// it does not follow changes.
 fn warn_of_units(setup: &Setup) {
     for (id, of_unit) in setup.ports_of_units() {
         if let Some(port) = setup.metrics_ports.get(&id).filter(|port| **port != of_unit) {

@@ -132,7 +132,8 @@ async fn run_operator(command: OperatorCommand, path: Option<&Path>) -> Result<E
     operate(command, service_of(path).as_deref(), connect).await
 }
 
-/// A command that talks to no host needs only the service's name, and works with an expired or missing folder too.
+/// Returns the service's name from an operator's certificate, without validating it. A command that talks to no host needs only
+/// that name, and has to work with expired or missing credentials too.
 fn service_of(operator: Option<&Path>) -> Option<String> {
     let file = operator?.join(IDENTITY);
     let own = read_certificate(&file, &read_text(&file).ok()?).ok()?;

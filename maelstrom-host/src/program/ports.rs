@@ -10,7 +10,7 @@ use maelstrom::NodeId;
 
 use crate::direct::members::{Address, Members};
 
-/// As in the unit's template.
+/// The default metrics port of the first member. It is the port in the template of the systemd unit.
 pub(super) const FIRST_METRICS_PORT: u16 = 9400;
 const FIRST_HTTP_PORT: u16 = 8081;
 
@@ -83,7 +83,8 @@ pub(super) fn add_for_http(
     }
 }
 
-/// A member on loopback can be reached only from its own machine, so all others are there too.
+/// Returns the members that are on the same machine as `address`. A member on loopback can be reached only from its own machine,
+/// so all other members are there too.
 fn on_machine_of<'m>(
     address: &'m Address,
     members: &'m Members,
@@ -94,7 +95,7 @@ fn on_machine_of<'m>(
     members.entries().iter().filter(move |(_, other)| is_there(other))
 }
 
-/// Searches upwards, and downwards only if the ports run out.
+/// Returns the first free port from `first` upwards. Searches downwards only if the ports run out.
 fn next_free(first: u16, is_free: impl Fn(u16) -> bool) -> u16 {
     (first..=u16::MAX)
         .chain((1..first).rev())

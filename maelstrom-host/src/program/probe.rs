@@ -34,7 +34,7 @@ pub(super) async fn probe(url: &Uri) -> Result<ExitCode> {
     Ok(if head.split(' ').nth(1) == Some("200") { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// In HTTP/1.0 a response ends with its connection.
+/// Sends a GET request, and returns the whole response. It uses HTTP/1.0, in which a response ends with its connection.
 async fn get(address: &str, path: &str) -> io::Result<String> {
     let mut socket = TcpStream::connect(address).await?;
     socket.write_all(format!("GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n").as_bytes()).await?;

@@ -41,7 +41,8 @@ use crate::{
     transport::names::{given_name, service_name},
 };
 
-/// Longer than a gateway takes to stop. One that was still starting has missed the signal.
+/// The timeout for the gateway to stop. It is longer than a normal stop takes, and is needed because a gateway that was still
+/// starting has missed the signal.
 const GATEWAY_STOP_TIME: Duration = Duration::from_secs(7);
 
 #[derive(Args)]

@@ -34,9 +34,10 @@ use crate::{
 };
 
 const AUTHORITY: &str = "authority";
-/// An interrupted command can leave a directory with such a name.
+/// The name prefix of a directory that is still being filled. An interrupted command can leave such a directory behind.
 const DRAFT_PREFIX: &str = ".draft";
-/// Each drop leaves a record with a new name beside the authority, so an old copy of the directory can't overwrite it.
+/// The name prefix of the files that record dropped authorities. Each drop writes a file with a new name beside the authority, so
+/// an old copy of the directory can't overwrite it.
 const RECORD_PREFIX: &str = "dropped-";
 
 pub(super) struct Setup {
@@ -49,13 +50,13 @@ pub(super) struct Setup {
     pub(super) members: Members,
     /// `None` if the directory has none, or the file is the operator's own.
     pub(super) compose: Option<Stored>,
-    /// Each listed member has one.
+    /// The metrics port of each listed member.
     pub(super) metrics_ports: Ports,
     folders: Vec<(PathBuf, Certificate)>,
 }
 
 impl Setup {
-    /// Creates all of it or nothing.
+    /// Creates the setup directory, with a new authority and all credentials. It creates either everything or nothing.
     pub(super) fn create(path: &Path, service: &str, members: Members, lifetime: Duration) -> Result<()> {
         require_unused(path)?;
         let service = service_name(Some(service)).map_err(|error| error.context("`--service`"))?;
@@ -195,7 +196,7 @@ impl Setup {
         self.folders.iter().filter_map(port).collect()
     }
 
-    /// Creates a folder.
+    /// Creates the credentials folder of one participant.
     pub(super) fn issue(&self, role: Role, name: &str, lifetime: Duration) -> Result<()> {
         check_name(name, "the name of a participant")?;
         let holder = Holder { service: self.authority.service.clone(), role, name: name.to_owned() };
@@ -237,7 +238,7 @@ impl Setup {
         Ok(())
     }
 
-    /// Lets all trust a new authority too, which signs from now on. Returns its name.
+    /// Creates a new authority, which all participants trust beside the old ones, and which signs from now on. Returns its name.
     pub(super) fn add_authority(&mut self) -> Result<String> {
         let new = Authority::create(&self.authority.service)?;
 
@@ -248,7 +249,7 @@ impl Setup {
         Ok(new.name)
     }
 
-    /// Returns their names.
+    /// Makes all participants trust only the latest authority. Returns the names of the dropped authorities.
     pub(super) fn drop_old_authorities(&mut self) -> Result<Vec<String>> {
         if let Some((folder, _)) =
             self.folders.iter().find(|(_, certificate)| certificate.issuer != self.authority.name)
@@ -276,7 +277,8 @@ impl Setup {
         Ok(old.into_iter().collect())
     }
 
-    /// After an interrupted command, only some folders may trust them. A file that can't be read trusts nobody.
+    /// Returns the names of the old authorities that any folder trusts. After an interrupted command, only some folders may trust
+    /// them. Files that can't be read are skipped.
     fn old_authorities(&self) -> BTreeSet<String> {
         let folders =
             self.folders.iter().map(|(folder, _)| folder.clone()).chain([self.path.join(AUTHORITY)]);
@@ -286,7 +288,8 @@ impl Setup {
         names.filter(|name| *name != self.authority.name).collect()
     }
 
-    /// If a member's unit and its container differ, the container counts, since the targets have followed it so far.
+    /// Assigns a metrics port to each member, based on the ports in use. If a member's systemd unit and its container have
+    /// different ports, the container's wins, since Prometheus's targets have used that so far.
     fn metrics_ports_for(&self, members: &Members) -> Ports {
         let mut known = self.ports_of_units();
         known.extend(self.compose.iter().flat_map(|stored| stored.file.metrics_ports()));

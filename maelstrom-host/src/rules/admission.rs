@@ -43,7 +43,7 @@ use crate::rules::{
     report::{Claim, NodeState, Report},
 };
 
-/// How long a host listens to its first status poll, before it starts its node.
+/// How long a host waits for answers to its first status poll, before it starts its node.
 const PROBATION: Duration = Duration::from_millis(300);
 /// After this time, a node that has not answered `init` gets requests anyway.
 const INIT_TIME: Duration = Duration::from_secs(1);
@@ -62,7 +62,8 @@ pub(crate) struct Contents {
 pub(crate) struct Admission {
     service: Option<String>,
     claim: Claim,
-    /// A node that is not replicated must not take over while the members restart.
+    /// Whether this host has seen replicated members serve. If so, a node that is not replicated must not take over while they
+    /// restart.
     has_seen_members_serve: bool,
     last_leader: Option<Duration>,
     starting_since: Option<Duration>,
@@ -73,7 +74,7 @@ pub(crate) struct Decision {
     pub(crate) may_start: bool,
     pub(crate) takes_requests: bool,
     pub(crate) obstacle: Option<Obstacle>,
-    /// What the directory should say from now on.
+    /// The identity to store in the data directory from now on.
     pub(crate) identity: Option<Identity>,
 }
 
@@ -123,7 +124,7 @@ impl Admission {
         Ok(Self { service, claim, has_seen_members_serve: false, last_leader: None, starting_since: None })
     }
 
-    /// Returns a host's report with its claim.
+    /// Returns the host's own report with its `claim` filled in.
     pub(crate) fn complete(&self, own: Report) -> Report {
         Report { claim: self.claim, ..own }
     }
@@ -177,7 +178,7 @@ impl Admission {
         }
     }
 
-    /// A host leaves the requests to the others if its node would only fail them.
+    /// Whether this host should take requests. It leaves them to the other hosts if its node would only fail them.
     fn is_useful(&self, own: &Report, neighbours: &Neighbours, now: Duration) -> bool {
         let is_within = |time: Option<Duration>, limit| time.is_some_and(|time| now < time + limit);
         let has_other_a_leader = neighbours.has_any_a_leader(now);
@@ -195,7 +196,8 @@ impl Admission {
         }
     }
 
-    /// Data without an identity is adopted only once it has served. Its first host may have the wrong `--service`.
+    /// Returns the identity to store in the data directory, if it is certain. Existing data without an identity gets one only once
+    /// it has served, since its first host may have the wrong `--service`.
     fn identity(&self, own: &Report) -> Option<Identity> {
         let Claim { cluster, is_verified, has_served } = self.claim;
 
@@ -216,7 +218,7 @@ impl<'r> View<'r> {
         Self { own, others, cluster, other_clusters: clusters.into_values().collect() }
     }
 
-    /// Returns another cluster that passes a test together with this host's, which comes first.
+    /// Returns the first other cluster for which `passes(own, other)` holds, where `own` is this host's cluster.
     fn other_cluster(&self, passes: impl Fn(&Cluster<'r>, &Cluster<'r>) -> bool) -> Option<&Cluster<'r>> {
         let own = self.cluster.as_ref()?;
         self.other_clusters.iter().find(|other| passes(own, other))
@@ -233,7 +235,7 @@ impl<'r> View<'r> {
         }
     }
 
-    /// Of two hosts with one id, exactly one stops.
+    /// Fails if another host runs the same node id and takes precedence. Of two hosts with one id, exactly one stops.
     fn check_id(&self) -> Result<(), Refusal> {
         // A host that has started its node goes first, whatever the clocks say.
         let rank = |report: &'r Report| (report.state == NodeState::Unstarted, report.started, &report.host);
@@ -248,7 +250,8 @@ impl<'r> View<'r> {
         Ok(())
     }
 
-    /// A member that knows itself to be unfit never leads, so it may go on voting.
+    /// Fails if most members run a program that is unrelated to this member's. A member that knows that it can't start the service
+    /// never leads, so it may go on voting.
     fn check_program(&self) -> Result<(), Refusal> {
         let (Some(cluster), Some(member)) = (&self.cluster, &self.own.member) else { return Ok(()) };
         let is_unrelated = |other: &&&Report| {
@@ -263,7 +266,8 @@ impl<'r> View<'r> {
         Ok(())
     }
 
-    /// An empty member joins the first cluster that it hears of, so a stranger's node does not even start.
+    /// Whether the node may start: no other host has started the same id, and no other cluster takes precedence over this host's.
+    /// An empty member joins the first cluster that it hears of, so a node of a stray cluster must not even start.
     fn may_start(&self) -> bool {
         self.with_same_id().all(|other| other.state == NodeState::Unstarted)
             && self.other_cluster(|own, other| other.precedes(own)).is_none()
@@ -312,7 +316,8 @@ impl<'r> View<'r> {
         Some(Obstacle::PlainService(first.node.clone()))
     }
 
-    /// For a plain node beside members that don't serve yet. One stray member must not stop a service of plain nodes.
+    /// Whether the service appears to be a replicated one, as seen by a non-replicated node beside members that don't serve yet.
+    /// One stray member must not stop a service of non-replicated nodes.
     fn is_meant_to_be_replicated(&self) -> bool {
         let plain: Vec<_> = self.others.iter().chain([&self.own]).filter(|host| host.is_plain()).collect();
         let listed_members = self.others.iter().filter(|other| {
@@ -331,7 +336,7 @@ impl<'r> View<'r> {
         self.others.iter().copied().filter(|other| other.node == self.own.node)
     }
 
-    /// False while this node knows no members.
+    /// Whether `count` is a majority of the members. False while this node knows no members.
     fn is_majority(&self, count: usize) -> bool {
         let members = self.own.member.as_ref().map_or(0, |member| member.members.len());
         members > 0 && count > members / 2

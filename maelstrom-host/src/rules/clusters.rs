@@ -36,7 +36,7 @@ impl<'r> Cluster<'r> {
         rank(self, other) > rank(other, self)
     }
 
-    /// Whether the other's hosts have to stop. A cluster without a leader stops nobody.
+    /// Whether this cluster forces the hosts of `other` to stop. A cluster without a leader stops nobody.
     pub(super) fn expels(&self, other: &Self) -> bool {
         self.precedes(other) && self.has_served() && self.hosts.iter().any(|host| host.has_leader())
     }

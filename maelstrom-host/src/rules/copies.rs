@@ -33,7 +33,7 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
     reports.0.iter().flat_map(of_host).collect()
 }
 
-/// A file can have any time, also one that has no such text.
+/// Formats a time as in RFC 3339. It is clamped first, since a file can have a time that the format can't express.
 pub(crate) fn printed_time(time: SystemTime) -> String {
     let latest = UNIX_EPOCH + Duration::from_millis(MAX_PRINTABLE_MILLIS);
 
@@ -46,7 +46,7 @@ impl From<wrapper::KeptCopy> for KeptCopy {
     }
 }
 
-/// A sentence without its subject.
+/// Describes the copy in a sentence whose subject, the node, is left out.
 impl fmt::Display for KeptCopy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(

@@ -11,7 +11,8 @@ use std::{collections::BTreeSet, fmt, time::Duration};
 use maelstrom::driver_api::activity_file::QUARANTINE_TIME;
 use serde::{Deserialize, Serialize};
 
-/// With this many culprits among the timers of one event, all its timers are suspended. Thousands more may be due.
+/// The number of an event's timers that have to cause crashes before all timers of that event are suspended. Thousands more may be
+/// due.
 const MAX_CULPRITS_PER_EVENT: usize = 3;
 
 /// A request with its type and idempotency key, or a durable timer with its event and key.
@@ -31,16 +32,16 @@ pub(crate) enum WorkKind {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ending {
-    /// By an exit, an abort or a fault.
+    /// The process has ended by itself: by an exit, an abort or a fault.
     Own,
     KilledWhileBlocked,
     Killed,
 }
 
-/// What one run of a host remembers.
+/// What one run of a host remembers of its node's crashes.
 #[derive(Default)]
 pub(crate) struct Crashes {
-    /// The pause before each restart bounds their number.
+    /// The recent crashes. The pause before each restart bounds their number.
     recent: Vec<Crash>,
     suspended_timers: BTreeSet<Work>,
 }
@@ -52,7 +53,7 @@ struct Crash {
 }
 
 impl Crashes {
-    /// Takes the work during which the process has ended, and returns whether that is to blame.
+    /// Records that the process has ended while it ran `work`, and returns whether that work is to blame.
     pub(crate) fn judge(
         &mut self,
         now: Duration,

@@ -20,7 +20,7 @@ use super::{
 /// The minimum space, below which a disk counts as running out. It is the same for a member, whose stored
 /// size may have doubled already.
 const LEAST: RequiredSpace = RequiredSpace { halves_of_stored: 9, further_bytes: 10_000_000 };
-/// A member counts as a node with twice the stored size.
+/// The disk space that is advised for a node. A member counts as a node with twice the stored size.
 const ADVISED: RequiredSpace = RequiredSpace { halves_of_stored: 10, further_bytes: 20_000_000 };
 /// A file's usual size, and its size together with the copy of a compaction, as multiples of the stored size.
 const FILE_TIMES_STORED: u64 = 2;
@@ -127,7 +127,7 @@ pub(super) fn notes(reports: &Reports) -> Vec<Note> {
     notes
 }
 
-/// A sentence without its subject.
+/// Describes the lack of space in a sentence whose subject, the node, is left out.
 impl fmt::Display for DiskUse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let advice = if self.is_member { ADVISED.doubled() } else { ADVISED };

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct FailingTimers {
     pub(crate) event: String,
     pub(crate) count: u64,
-    /// The first few, as JSON.
+    /// The keys of the first few failing timers, as JSON.
     keys: Vec<String>,
     last_error: Option<String>,
     /// Whether any was skipped because of a [crash](crate::rules::crashes).

@@ -24,7 +24,7 @@ pub(crate) enum Problem {
     NoClusterInSight,
     /// The reason for which `init` would fail.
     MismatchedFounders(String),
-    /// The hosts of each.
+    /// Several clusters are running. Each is listed with its hosts.
     SeveralClusters(Vec<(Lineage, Vec<NodeId>)>),
     TwoServices {
         plain: NodeId,
@@ -97,7 +97,7 @@ pub(crate) enum Note {
     Slow { node: NodeId, timeout_ms: u64 },
 }
 
-/// What these hosts have found.
+/// A group of hosts, and the servers that they have found to be down or cut off.
 #[derive(Debug)]
 pub(crate) struct MissingServers {
     pub(super) hosts: Vec<NodeId>,
@@ -244,7 +244,8 @@ impl Fault {
     }
 }
 
-/// A generation is the Unix time of `init` or `restore`, in milliseconds.
+/// Lists a cluster's hosts, and says when it was created or restored. Its generation is the Unix time of `init` or `restore`, in
+/// milliseconds.
 fn describe_cluster((lineage, hosts): &(Lineage, Vec<NodeId>)) -> String {
     let time = UNIX_EPOCH + Duration::from_millis(lineage.generation.min(MAX_PRINTABLE_MILLIS));
     let verb = if lineage.is_restored { "restored" } else { "created" };

@@ -17,13 +17,14 @@ use super::{
 };
 use crate::rules::report::{NodeState, Report, Servers};
 
-/// A member that keeps up lacks only the few entries that are on their way.
+/// The lag, in log entries, above which a member counts as behind. A member that keeps up lacks only the few entries that are in
+/// transit.
 const USUAL_LAG: u64 = 100;
 
 /// The members' replies to `CheckData`.
 pub(crate) type Checks = BTreeMap<NodeId, DataCheck>;
 
-/// What only an operator knows.
+/// The information that an operator's `status` command has, and a host lacks.
 #[derive(Default)]
 pub(crate) struct OperatorView {
     pub(crate) checks: Checks,
@@ -61,7 +62,8 @@ impl Health {
             .collect()
     }
 
-    /// Without an operator's checks, a member's own latest check of the data counts.
+    /// Finds the problems and notes that the reports show. Without an operator's data checks, each member's own latest check
+    /// counts.
     pub(crate) fn of(reports: &Reports, operator: Option<&OperatorView>) -> Self {
         // All other advice would take the side of one of them.
         if let Some(problem) = two_services(reports) {
@@ -137,7 +139,8 @@ fn missing_servers(reports: &Reports) -> impl Iterator<Item = MissingServers> {
     findings.into_iter().map(|(servers, hosts)| MissingServers { hosts, servers })
 }
 
-/// A leader shows that it can read the data by running the service.
+/// Whether a member has to be asked to check the data. Only followers are, since a leader shows that it can read the data by
+/// running the service.
 fn needs_check(reports: &Reports, report: &Report) -> bool {
     reports.role_of(report) == Some(Role::Follower)
 }

@@ -8,12 +8,14 @@ use maelstrom_admin::{Role, Status};
 use crate::rules::report::Report;
 
 pub(crate) const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A host that misses this many status polls is forgotten. Time does not count, since a host without a connection can't ask.
+/// The number of missed status polls after which a host is forgotten. Polls are counted rather than time, since a host without a
+/// connection can't poll.
 const MAX_MISSES: u32 = 2;
-/// An older report may speak of a leader that this host's node has rightly given up.
+/// How long another host's report counts as evidence that there is a leader. An older report may name a leader that this host's
+/// node has rightly given up.
 const FRESHNESS: Duration = Duration::from_millis(1_500);
 
-/// Times count from the host's first status poll.
+/// The latest reports of the other hosts. Their times are measured from this host's first status poll.
 #[derive(Default)]
 pub(crate) struct Neighbours(Vec<ReceivedReport>);
 

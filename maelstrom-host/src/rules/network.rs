@@ -10,11 +10,13 @@ use super::{
     findings::{Note, Problem},
 };
 
-/// As in the alert.
+/// The remaining validity, in seconds, below which a certificate is reported as expiring. The Prometheus alert has the same
+/// threshold.
 pub(crate) const EXPIRY_WARNING_S: u64 = 30 * 86_400;
 const OPERATOR: &str = "this command";
 
-/// A member that can't reach another might not be able to lead. All who have the same finding share a problem.
+/// Returns the problems with links and credentials. A member that can't reach another might not be able to lead. All members that
+/// report the same failure share one problem.
 pub(super) fn problems(
     reports: &Reports,
     of_operator: Option<&BTreeMap<NodeId, Option<String>>>,
@@ -90,7 +92,7 @@ pub(super) fn notes(reports: &Reports) -> impl Iterator<Item = Note> {
     expiring.into_iter().map(|(holder, remaining_s)| Note::Expiring { holder, remaining_s })
 }
 
-/// The text begins with the member's name.
+/// Returns why the link to `member` is missing or down, if it is. The text begins with the member's name.
 fn failure_of(links: &BTreeMap<NodeId, Option<String>>, member: &NodeId) -> Option<String> {
     let unlisted = || {
         Some(format!(

@@ -23,7 +23,7 @@ use crate::rules::{
 pub struct Report {
     pub node: NodeId,
     pub(crate) node_ids: Vec<NodeId>,
-    /// Names one run of a host.
+    /// The id of this run of the host.
     pub host: String,
     /// The Unix time of its start, in milliseconds.
     pub started: u64,
@@ -31,13 +31,13 @@ pub struct Report {
     pub(crate) restarts: u64,
     pub(crate) disk_bytes: u64,
     pub(crate) takes_requests: bool,
-    /// Only a replicated node that answers has one.
+    /// The member's status. Only a replicated node that answers has one.
     pub(crate) member: Option<Status>,
     pub(crate) failing_timers: Vec<FailingTimers>,
     /// The fields with entries that its node's program can't change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unwritable: Vec<Unwritable>,
-    /// What its node was running at its recent ends.
+    /// The work that the node was running when it recently crashed or was killed.
     pub(crate) suspects: Vec<Work>,
     /// The claim as of the host's last decision. It may lack a new cluster, so use [`claim`](Self::claim()).
     pub(crate) claim: Claim,
@@ -48,7 +48,7 @@ pub struct Report {
     /// Whether no probe has succeeded since its node has started.
     pub(crate) awaits_probe: bool,
     pub(crate) keeps_crashing: bool,
-    /// Only a host that was given several servers surveys them.
+    /// The state of the servers. Only a host that was given several servers surveys them.
     pub servers: Option<Servers>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) network: Option<Network>,

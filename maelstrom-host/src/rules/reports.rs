@@ -53,7 +53,8 @@ impl Reports {
         clusters.keys().copied().find(is_first)
     }
 
-    /// A deposed leader may not know it yet.
+    /// Returns the report of the most recent leader. Several members may claim to lead, since a deposed leader may not know it
+    /// yet.
     pub(crate) fn leader(&self) -> Option<&Report> {
         self.most_recent(|member| member.role == Role::Leader)
     }
@@ -76,7 +77,8 @@ impl Reports {
         self.expected().iter().all(|name| self.of(name).is_some())
     }
 
-    /// A member that was removed while it was down never learns of that.
+    /// Returns a member's role, corrected by the leader's list of members. A member that was removed while it was down never
+    /// learns of that itself.
     pub(crate) fn role_of(&self, report: &Report) -> Option<Role> {
         let is_outside = self.leader().is_some()
             && (report.cluster_id() != self.cluster_id() || !self.expected().contains(&report.node));
@@ -88,7 +90,7 @@ impl Reports {
         })
     }
 
-    /// A member that is cut off does not know what it misses, but the leader does.
+    /// Returns a member's lag, preferably as the leader reports it. A member that is cut off does not know what it misses.
     pub(crate) fn lag_of(&self, name: &NodeId) -> Option<u64> {
         let known_to_leader = match self.seats() {
             Some(seats) => seats.get(name)?.lag,

@@ -15,7 +15,7 @@ pub(crate) fn check_serving(report: &Report) -> Result<(), &'static str> {
     }
 }
 
-/// The verdict of `/healthz` and of the gauge `healthy`.
+/// Fails with the reason if the host is unhealthy. This is the verdict of `/healthz` and of the gauge `healthy`.
 pub(crate) fn check_health(report: &Report) -> Result<(), &str> {
     check_serving(report)?;
 

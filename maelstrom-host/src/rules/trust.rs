@@ -12,12 +12,12 @@ use super::{
     report::Report,
 };
 
-/// What a folder says of authorities.
+/// The certificate authorities of a credentials folder.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Trust {
-    /// The names of those that it trusts, oldest first.
+    /// The names of the trusted authorities, oldest first.
     pub(crate) authorities: Vec<String>,
-    /// The one that has signed its own certificate.
+    /// The authority that has signed the folder's own certificate.
     pub(crate) issuer: String,
 }
 
@@ -26,7 +26,7 @@ impl Trust {
         Some(&report.network.as_ref()?.trust)
     }
 
-    /// Returns the round that this folder lacks, and the other one has.
+    /// Returns the step of an authority rotation that this folder has missed and `other` has had, if there is one.
     fn missed_round(&self, other: &Self) -> Option<Fault> {
         let rank = |trust: &Self, name: &String| trust.authorities.iter().position(|trusted| trusted == name);
         let (oldest, newest) = (self.authorities.first()?, other.authorities.last()?);
@@ -51,7 +51,8 @@ pub(super) fn problems(reports: &Reports, of_operator: Option<&Trust>) -> Vec<Pr
     reports.0.iter().filter_map(problem).collect()
 }
 
-/// The next round is named only once it is safe.
+/// Returns a note with the next step of an unfinished authority rotation. There is none unless the service is healthy, since only
+/// then is that step safe.
 pub(super) fn notes(reports: &Reports, is_healthy: bool) -> Option<Note> {
     let changing =
         reports.0.iter().filter_map(Trust::of).find(|trust| is_healthy && trust.authorities.len() > 1);

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// What a queued message takes besides its payload.
+/// The memory overhead of a queued message, in addition to its payload.
 const BYTES_PER_MESSAGE: usize = 256;
 
 /// The part of a budget that one message holds until this is dropped.
 pub type Reservation = OwnedSemaphorePermit;
 
-/// A message that exceeds the whole budget gets it alone, or it could never pass.
+/// A limit on the memory of queued messages. A message that exceeds the whole budget is admitted if it is alone, since it could
+/// otherwise never pass.
 pub struct Budget {
     limit: usize,
     free: Arc<Semaphore>,

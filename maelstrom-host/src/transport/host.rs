@@ -10,7 +10,7 @@ use crate::{
 };
 
 pub trait HostTransport {
-    /// Returns `None` if it has to be [reopened](Self::reopen). Dropping the future loses nothing.
+    /// Waits for the next mail. Returns `None` if the transport has to be [reopened](Self::reopen). This is cancel safe.
     async fn next(&mut self, includes_clients: bool) -> Option<Mail>;
 
     /// Returns mail that has already come, if that is cheaper than [`next`](Self::next).
@@ -63,7 +63,8 @@ pub trait HostTransport {
 
     fn takes_requests(&self) -> bool;
 
-    /// `error` is the body's error, if it is one. A failure is indefinite, because the node may have handled the request.
+    /// Sends a reply to a client. `error` is the body's error, if it is one. A failure is indefinite, because the node may have
+    /// handled the request.
     fn reply_to_client(&self, inbox: &str, body: &[u8], error: Option<&Error>) -> Result<()>;
 
     /// Returns a size beyond which no reply can reach a client. A node learns it at its start, and sends an error in place of such a reply.
@@ -72,7 +73,7 @@ pub trait HostTransport {
     /// Returns a number that changes whenever replies to clients may have been lost.
     fn session(&self) -> Option<u32>;
 
-    /// Sends a message to this host on the way that clients take.
+    /// Sends a probe message to this host, over the path that clients' requests take.
     fn send_probe(&mut self);
 
     /// Returns whether a probe has arrived since the last call.
@@ -82,7 +83,8 @@ pub trait HostTransport {
     fn refusal(&self) -> Option<String>;
 }
 
-/// A message by the role of its sender, for which the transport vouches. An error stands for one that it has ignored.
+/// An incoming message, classified by the role of its sender, which the transport has verified. An `Err` stands for a message that
+/// the transport has ignored.
 pub enum Mail {
     Member(Result<FromMember>),
     Client(Result<FromClient>),

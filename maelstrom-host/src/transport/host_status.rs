@@ -26,7 +26,7 @@ pub struct HostStatus {
     /// Whether the host itself answers the request for its program's OpenAPI document. That is always true,
     /// but a client that is not upgraded yet reads the field.
     pub answers_openapi: bool,
-    /// `None` unless a replicated member has said it.
+    /// Whether the member belongs to a cluster. `None` unless a replicated member has reported it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_cluster: Option<bool>,
     /// The types to which its node never replies.
@@ -35,7 +35,7 @@ pub struct HostStatus {
     /// What its node has declared.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: KnownFields,
-    /// Whether its member knows a leader. `None` like `has_cluster`.
+    /// Whether the member knows a leader. `None` unless a replicated member has reported it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_leader: Option<bool>,
     /// Names its connection for clients. With a new one, the replies to earlier requests may be lost.

@@ -28,7 +28,7 @@ pub fn service_name(given: Option<&str>) -> Result<&str> {
     Ok(name)
 }
 
-/// The runtime knows a client by such a name.
+/// Whether a name is that of an inbox. The node's runtime recognises a client by such a name.
 pub fn is_inbox(name: &str) -> bool {
     name.starts_with(INBOX) || name.starts_with(FOREIGN_INBOX)
 }

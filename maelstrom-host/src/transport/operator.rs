@@ -34,7 +34,7 @@ pub trait OperatorTransport {
         None
     }
 
-    /// Returns whom the operator trusts, if it has a folder.
+    /// Returns the certificate authorities that the operator trusts, if it has a credentials folder.
     fn trust(&self) -> Option<Trust> {
         None
     }
@@ -42,7 +42,7 @@ pub trait OperatorTransport {
     /// Returns the number of connections that may lead to different hosts.
     fn ways(&self) -> usize;
 
-    /// Ends the session, and begins one on the next way.
+    /// Ends the session, and begins a new one on the next of the possible connections.
     async fn reconnect(&self);
 }
 

@@ -45,7 +45,7 @@ const USER: &str = "client";
 /// How long the first message on a subject waits for its refusal, if no host answers.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 const CONNECT_PAUSE: Duration = Duration::from_millis(250);
-/// More than the pings of a round have.
+/// The number of received bytes between two checks that can indicate congestion. It is more than the pings of one round take.
 const CONGESTION_BYTES: u64 = 1_024;
 
 // The last word of a reply's subject is one of these, or the `msg_id` of its attempt.
@@ -219,7 +219,8 @@ impl Transport {
         self.next_link = Some(sleep(pause).then(|()| Link::open(options)).boxed_local());
     }
 
-    /// Even a refusal may pass, as when a file with credentials is renewed. Dropping the future loses nothing.
+    /// Waits until the replacement link is up, and retries after each failure. Even a refusal may pass, as when a credentials file
+    /// is renewed. This is cancel safe.
     async fn await_link(&mut self) {
         while let Some(next_link) = &mut self.next_link {
             match next_link.await {

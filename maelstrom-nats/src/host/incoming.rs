@@ -72,7 +72,8 @@ impl Transport {
     }
 }
 
-/// With any other subject for its reply, a sender could make the host write to a node, or pass for one.
+/// Returns the reply subject of a request, which has to be an inbox. With any other subject, a sender could make the host write to
+/// a node, or impersonate a node.
 fn inbox_of<'r>(request: &'r Message, what: &str) -> Result<&'r str> {
     request.reply.as_deref().filter(|reply| is_inbox(reply)).ok_or_else(|| {
         Error::malformed_request(format_args!(

@@ -127,7 +127,7 @@ impl HostTransport for Transport {
         self.mailboxes.clients.reply(inbox, body, error)
     }
 
-    /// A lower `max_payload` may be raised while the node runs, so the node gets at least the usual limit.
+    /// Returns the server's `max_payload`, but at least the usual 8 MiB, since a lower limit may be raised while the node runs.
     fn max_reply_bytes(&self) -> usize {
         self.mailboxes.clients.max_payload().max(8 << 20)
     }

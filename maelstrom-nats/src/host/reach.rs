@@ -9,7 +9,7 @@ use std::{
 use maelstrom::NodeId;
 use maelstrom_host::__private::Servers;
 
-/// Who answers through one server.
+/// The servers and hosts that can be reached through one server.
 #[derive(Clone, Default)]
 pub(crate) struct Reach {
     /// The positions of the servers that it has a route to, and its own.
@@ -35,8 +35,8 @@ impl Survey {
         servers
     }
 
-    /// All hosts choose the same side of a split. That is the one with most servers, if all can go there, and otherwise the one with
-    /// most hosts.
+    /// Whether the host of `node` should move to another server, because the servers are partitioned. All hosts choose the same
+    /// side: the one with a majority of the servers, if all hosts can go there, and otherwise the one with the most hosts.
     pub(crate) fn should_leave(&self, node: &NodeId) -> bool {
         let can_all_join = |side: &Reach| {
             let mut hosts = self.reaches().flat_map(|reach| &reach.hosts);
@@ -50,7 +50,8 @@ impl Survey {
         best.is_some_and(|best| self.is_cut_off(best, node))
     }
 
-    /// A host that was too busy to answer anywhere concludes nothing.
+    /// Whether the host of `node` is on another side of a partition than `reach`. False if that host was too busy to answer
+    /// through any server.
     fn is_cut_off(&self, reach: &Reach, node: &NodeId) -> bool {
         let own = self.reaches().find(|own| own.hosts.contains_key(node));
         !reach.hosts.contains_key(node) && own.is_some_and(|own| own.servers.is_disjoint(&reach.servers))

@@ -5,7 +5,8 @@ use std::{env, process::Command};
 /// A node that is itself a client of NATS gets `MAELSTROM_NODE_NATS_PASSWORD` as `NATS_PASSWORD`, and so on.
 const PREFIX_FOR_NODE: &str = "MAELSTROM_NODE_NATS_";
 
-/// The names of files stay, since the node could read those files anyway.
+/// Removes the host's NATS login from the node's environment, and passes on the node's own NATS settings. Variables that name
+/// files stay, since the node could read those files anyway.
 pub(crate) fn replace_login(node: &mut Command) {
     // A user without a password is a token.
     node.env_remove("NATS_USER").env_remove("NATS_PASSWORD");

@@ -13,10 +13,10 @@ use super::mailboxes::QUEUE_GROUP;
 use crate::subjects::Subjects;
 
 pub(super) const SUBJECTS: &str = "$SRV.>";
-/// The body has the whole text of an error.
+/// The maximum length of an error's text in a header. The body has the whole text.
 const MAX_HEADER_CHARS: usize = 200;
 
-/// Returns `None` unless the subject asks this host.
+/// Returns the answer to a request of the NATS service API, or `None` unless the subject addresses this host.
 pub(super) fn answer(
     subject: &str,
     subjects: &Subjects,

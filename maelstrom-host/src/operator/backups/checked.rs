@@ -53,7 +53,8 @@ impl CheckedBackup {
         Self::read_from(name, file)
     }
 
-    /// Returns what a cluster knows this backup by. Chunks are known by their numbers, so their size belongs to the name.
+    /// Returns the name by which a cluster identifies this backup. The name includes the chunk size, since chunks are identified
+    /// by their numbers.
     pub(super) fn name(&self) -> String {
         format!("{}-{}-{CHUNK_BYTES}", self.summary.crc32, self.summary.records)
     }
@@ -88,7 +89,8 @@ impl CheckedBackup {
 }
 
 impl<W: Write> Chunker<W> {
-    /// The boundaries must never change, because one release may resume the restoration of another.
+    /// Appends a record, and ends the chunk when it is full. The chunk boundaries must never change, because one release may
+    /// resume a restoration that another has begun.
     fn add(&mut self, record: &str) -> io::Result<()> {
         let commas = self.records;
         if self.bytes + commas + record.len() > MAX_RECORD_BYTES {

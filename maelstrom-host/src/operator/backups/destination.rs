@@ -27,7 +27,7 @@ pub(in crate::operator) enum Destination {
     File(PathBuf),
 }
 
-/// A backup that vanishes unless it is published.
+/// A temporary backup file, which is removed unless it is published.
 pub(in crate::operator) enum Draft<'d> {
     Stdout(SpooledTempFile),
     File(Unfinished<NamedTempFile>, &'d Path),

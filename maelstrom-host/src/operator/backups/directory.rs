@@ -69,7 +69,8 @@ fn write(mut file: Writer<impl Write>, data: &Snapshot) -> Result<Summary> {
     file.finish()
 }
 
-/// An operator may name a member's folder in place of its data directory, since `run` asks only for the folder.
+/// Adds the hint "did you mean DIR/data?" to an error, if that directory exists. An operator may name a member's folder in place
+/// of its data directory, since `run` asks only for the folder.
 fn point_to_data(directory: &Path, error: Error) -> Error {
     let data = directory.join("data");
 
@@ -106,7 +107,8 @@ fn read(directory: &Path, service: Option<&str>) -> Result<(Header, Snapshot)> {
     Ok((header, copy.data))
 }
 
-/// A member's copy has exactly the writes that were committed before it was made.
+/// Returns the backup header for a member's copy from before a migration. Such a copy has exactly the writes that were committed
+/// before it was made.
 fn header_of_copy(copy: &Path, service: Option<&str>) -> Result<Header> {
     let file = copy.join(COPIED_CLUSTER);
     let reading = |error| failure("reading", file.display(), error);
@@ -140,7 +142,8 @@ fn check_replicable(data: &Snapshot) -> Result<()> {
     Ok(())
 }
 
-/// The directory knows better than the command line.
+/// Returns the name of the service that a data directory belongs to. The name stored in the directory takes precedence over
+/// `service`, which comes from the command line.
 fn service_of(directory: &Path, service: Option<&str>) -> Result<String> {
     let service = match Identity::read(directory) {
         Ok(Some(identity)) => identity.service,

@@ -20,7 +20,8 @@ use crate::{
 /// How long a majority may be missing, as it is while hosts start.
 const GRACE_TIME: Duration = Duration::from_secs(6);
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// The ranking is only advice, so it does not wait for a busy member.
+/// The timeout for asking a member how far its log goes. The ranking of members is only advice, so it does not wait for a busy
+/// member.
 const RANKING_TIME: Duration = Duration::from_secs(2);
 
 impl<T: OperatorTransport> Operator<T> {

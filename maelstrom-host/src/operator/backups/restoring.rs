@@ -50,7 +50,8 @@ impl<T: OperatorTransport> Operator<T> {
         self.members_once_serving().await
     }
 
-    /// A repetition fails too, because success would promise that the service now has the data of the backup.
+    /// Returns the error for restoring into a cluster that `member` already belongs to. Repeating a completed restoration fails
+    /// too, because success would promise that the service now has the data of the backup.
     async fn refusal_by(&self, member: &NodeId, mut backup: CheckedBackup) -> Result<Error> {
         // A restored member ignores a chunk of its own backup, and refuses that of any other.
         let is_same = self.call(member, &LoadBackup { chunk: backup.next_chunk()? }).await.is_ok();
@@ -87,7 +88,8 @@ impl<T: OperatorTransport> Operator<T> {
     }
 }
 
-/// Only a running member can tell whether its cluster still waits for a backup.
+/// Fails if a host has a cluster's data but its node is not running, unless another member runs in a cluster. Only a running
+/// member can tell whether its cluster still waits for a backup.
 fn require_started(reports: Reports) -> Result<Reports> {
     let silent =
         reports.0.iter().find(|report| report.cluster_id().is_some() && report.state != NodeState::Running);

@@ -32,13 +32,14 @@ use crate::{
     },
 };
 
-/// A killed export can't remove its draft, so the name says what it is, and is not hidden.
+/// The name prefix of an unfinished export's directory. A killed export can't remove that directory, so the name says what it is,
+/// and is not hidden.
 const DRAFT_PREFIX: &str = "incomplete-export-";
 
 struct Exporter<'d> {
     directory: &'d Path,
     manifest: Manifest,
-    /// The entries of a map follow each other, so one open file is enough.
+    /// The file of the map that is being written. The entries of a map are consecutive, so one open file is enough.
     map: Option<OpenMap>,
     /// The records that are not entries of a map. Only the catalogs, which come later, say which of them are
     /// the values of fields.
@@ -65,7 +66,7 @@ pub(super) fn export(backup: &Path, directory: &Path) -> Result<()> {
     outcome
 }
 
-/// Nothing appears at `directory` before the whole backup has been read and verified.
+/// Exports a backup into a new directory. Nothing appears at `directory` before the whole backup has been read and verified.
 fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Path) -> Result<()> {
     if directory.symlink_metadata().is_ok() {
         return Err(Error::precondition_failed(format_args!(
@@ -101,7 +102,8 @@ fn write_directory(header: Header, reader: Reader<impl BufRead>, directory: &Pat
     Ok(())
 }
 
-/// The files keep no order between their records, on which a removal or a second value would depend.
+/// Returns the error for a record that can't be exported. The exported files keep no order between records, on which a removal or
+/// a second value for a key would depend.
 fn unexpected_record(record: &Record) -> Error {
     Error::malformed_request(format_args!(
         "the backup has the record `{:.80}`, which `backup` would not have written: restore the file, and export a new backup",
@@ -130,7 +132,7 @@ impl<'d> Exporter<'d> {
         writeln!(self.others, "{text}")
     }
 
-    /// Returns the file for the entry at this place, if it is one.
+    /// Returns the open file of the map that has an entry at the storage key `place`, or `None` if that key is not a map entry.
     fn map_of(&mut self, part: &str, place: &str) -> io::Result<Option<&mut OpenMap>> {
         if self
             .map
@@ -237,7 +239,8 @@ fn create(directory: &Path, name: &str) -> io::Result<Option<File>> {
     }
 }
 
-/// Whether a row can have this text as its key, and give it back. `ctx.storage().put` can write to any place.
+/// Whether a text is one line of JSON, so that it survives export and import as a row's key. `ctx.storage().put` can write to any
+/// storage key.
 fn is_json(text: &str) -> bool {
     !text.contains('\n') && RawJson::parse(text).is_ok_and(|json| json.get() == text)
 }

@@ -89,7 +89,7 @@ fn new_service(directory: &Path, names: &BTreeSet<String>, service: Option<&str>
     Ok(RuntimeFile { header, manifest: Manifest::new(), data: Snapshot::default() })
 }
 
-/// A file may have been forgotten in a copy, so only an empty one drops data.
+/// Fails if a file that the manifest lists is missing. It may have been forgotten in a copy, so only an empty file drops data.
 fn refuse_missing(directory: &Path, names: &BTreeSet<String>, manifest: &Manifest) -> Result<()> {
     match manifest.keys().find(|name| !names.contains(*name)) {
         Some(name) => Err(Error::precondition_failed(format_args!(

@@ -25,7 +25,7 @@ use crate::{
 };
 
 pub(super) const RUNTIME_FILE: &str = "runtime.records";
-/// The part of that file with the list.
+/// The name of the storage part that holds the manifest.
 pub(super) const MANIFEST_PART: &str = "$export";
 
 /// The files by their names.
@@ -37,7 +37,7 @@ pub(super) struct ExportedFile {
     pub(super) shape: Shape,
     /// The [checksum](with_row) of its rows.
     pub(super) crc32: u32,
-    /// An export without counts has neither this nor `members`.
+    /// The number of rows. An export without counts has neither this nor `members`.
     pub(super) rows: Option<usize>,
     pub(super) members: Option<MemberChecksums>,
 }
@@ -54,7 +54,7 @@ impl ExportedFile {
         Self { field, shape, crc32: 0, rows: Some(0), members: Some(MemberChecksums::default()) }
     }
 
-    /// A plain value has an empty key.
+    /// Adds a row to the file's checksums and row count. A plain value has an empty key.
     pub(super) fn add_row(&mut self, key: &str, value: &str) {
         self.crc32 = with_row(self.crc32, key, value);
         *self.rows.get_or_insert_default() += 1;

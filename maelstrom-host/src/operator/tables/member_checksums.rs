@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use maelstrom::driver_api::tables::{KEY_ROOT, Member, VALUE_ROOT, for_each_member};
 use serde::{Deserialize, Serialize};
 
-/// The keys of a map within a value are part of a path, so there may be any number of paths, of any length.
+/// The maximum number of JSON paths that get a checksum. The keys of a map within a value are part of a path, so there may be any
+/// number of paths, of any length.
 const MAX_PATHS: usize = 256;
 const MAX_PATH_BYTES: usize = 200;
 

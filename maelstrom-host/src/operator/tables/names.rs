@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-/// A name in the storage.
+/// The name of a durable field, with the part that it belongs to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Field {
     /// `outer/inner` for a part of a part, and empty for the node itself.
@@ -22,7 +22,7 @@ pub(super) enum Shape {
 const MAP_PREFIX: &str = "$map/";
 
 impl Field {
-    /// Returns the map that has an entry at this key of the storage.
+    /// Returns the map field that has an entry at this key of the storage.
     pub(super) fn of_entry(part: &str, place: &str) -> Option<Self> {
         let quoted = place.strip_prefix(MAP_PREFIX)?;
         let name = serde_json::Deserializer::from_str(quoted).into_iter().next()?.ok()?;

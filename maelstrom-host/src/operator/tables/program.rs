@@ -54,7 +54,7 @@ pub(super) struct UnreadMember {
     pub(super) path: String,
     /// The number of rows that have the field.
     pub(super) rows: usize,
-    /// The place of one of those rows.
+    /// The storage key of one of the rows that have the field.
     pub(super) place: String,
     /// A field of the program that this row lacks, and whose name differs only in case or punctuation.
     pub(super) meant: Option<String>,
@@ -64,7 +64,7 @@ pub(super) struct UnreadMember {
 pub(super) struct Check {
     /// The fields that the start has reached.
     pub(super) shapes: BTreeMap<Field, Shape>,
-    /// For each part, the program's own place for each key that it spells differently.
+    /// For each part, the storage keys that the program spells differently, mapped to the program's spelling.
     pub(super) own_places: BTreeMap<String, BTreeMap<String, String>>,
     pub(super) unread: Unread,
     pub(super) outcome: std::result::Result<Started, Failure>,
@@ -78,7 +78,7 @@ pub(super) struct Started {
 #[derive(Deserialize)]
 pub(super) struct Failure {
     pub(super) text: String,
-    /// The part and the place of the record that is the reason.
+    /// The part and the storage key of the record that has caused the failure.
     pub(super) record: Option<(String, String)>,
 }
 

@@ -33,7 +33,7 @@ struct Entry<'t> {
     value: RawJson<'t>,
 }
 
-/// Finds the lines of positions that only move forward.
+/// Converts positions in a text to line numbers. The positions must not decrease.
 struct Lines<'t> {
     text: &'t str,
     position: usize,
@@ -140,7 +140,7 @@ mod tests {
 
     const ROWS: [&str; 2] = [r#"{"key":"t\" é\\","value":[1,{"a":" "}]}"#, r#"{"key":[2],"value":null}"#];
 
-    /// Returns each row as `export` would write it, after its line.
+    /// Returns each row's line number, and the row as `export` would write it.
     fn read(bytes: impl Into<Vec<u8>>) -> Result<Vec<(usize, String)>, BadLine> {
         let bytes = bytes.into();
         let text = decode(&bytes)?;

@@ -27,7 +27,7 @@ pub(super) struct Table {
     pub(super) field: Field,
     pub(super) shape: Shape,
     pub(super) state: State,
-    /// In the order of their places.
+    /// The entries, sorted by their storage keys.
     entries: Vec<Entry>,
 }
 
@@ -94,7 +94,7 @@ impl Table {
         self.entries.len()
     }
 
-    /// Returns each value after its line.
+    /// Returns each value with its line number.
     pub(super) fn values(&self) -> impl Iterator<Item = (usize, &Json)> {
         self.entries.iter().map(|entry| (entry.line, &entry.value))
     }

@@ -7,7 +7,7 @@ use maelstrom::NodeId;
 use super::{ComposeFile, Container, PROMETHEUS_PORT, text::FORMER_PORT};
 use crate::program::ports::Ports;
 
-/// Of an edited file, it returns what it can find.
+/// Recovers the settings from the text of a Compose file. If the file was edited, it returns what it can find.
 pub(super) fn parse(text: &str) -> ComposeFile {
     let setting = |start| between(text, start, "\"").unwrap_or_default().to_owned();
 
@@ -22,7 +22,7 @@ pub(super) fn parse(text: &str) -> ComposeFile {
     }
 }
 
-/// Whether `setup` has written exactly this text for these settings, so that they hold all of it.
+/// Whether `text` is exactly what `setup` writes for these settings, so that regenerating it loses nothing.
 pub(super) fn is_text_of(file: &ComposeFile, text: &str) -> bool {
     let written = file.to_string();
 
@@ -30,7 +30,7 @@ pub(super) fn is_text_of(file: &ComposeFile, text: &str) -> bool {
     text == written || file.project.is_none() && text == written.replace(&file.prometheus(), "")
 }
 
-/// The text begins after the opening quote of its name.
+/// Parses one container of a Compose file. The text begins after the opening quote of the container's name.
 fn parse_container(text: &str) -> Option<Container> {
     let (name, _) = text.split_once('"')?;
     let (_, metrics_port) = between(text, "MAELSTROM_METRICS: \"", "\"")?.rsplit_once(':')?;

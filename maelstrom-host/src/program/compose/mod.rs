@@ -26,10 +26,11 @@ pub(super) const DATA_FILE: &str = "deployment.json";
 /// The file that sets the Compose project's name, since Compose 1 refuses a `name` in the Compose file
 /// itself.
 pub(super) const ENVIRONMENT_FILE: &str = ".env";
-/// Only [`ENVIRONMENT_FILE`] sets it, so the Compose file requires it. Compose 2 gives `COMPOSE_PROJECT_NAME` a value even without that file.
+/// A variable that only [`ENVIRONMENT_FILE`] sets. The Compose file requires it, in order to detect that that file is missing.
+/// `COMPOSE_PROJECT_NAME` can't serve, since Compose 2 gives it a value even without the file.
 const REQUIRED_VARIABLE: &str = "DOT_ENV_FILE";
 const PROMETHEUS_PORT: u16 = 9090;
-/// Compose reads only one file of these names and [`FILE`].
+/// The other names that a Compose file can have. Compose reads only one file among these and [`FILE`].
 const OTHER_FILES: [&str; 3] = ["compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
 /// The settings of the file. Operators edit these fields in [`DATA_FILE`].
@@ -97,7 +98,7 @@ impl ComposeFile {
         self.project.as_ref().map_or_default(lines)
     }
 
-    /// Includes the former members.
+    /// Returns the metrics port of each member, including removed members.
     pub(super) fn metrics_ports(&self) -> Ports {
         let present = self.containers.iter().map(|container| (container.id.clone(), container.metrics_port));
         self.former_metrics_ports.clone().into_iter().chain(present).collect()
@@ -135,7 +136,7 @@ impl ComposeFile {
         self.former_http_ports = http_ports;
     }
 
-    /// Includes the former members.
+    /// Returns the HTTP port of each member, including removed members.
     fn http_ports(&self) -> Ports {
         let present = self.containers.iter().map(|container| (container.id.clone(), container.http_port));
         self.former_http_ports.clone().into_iter().chain(present).collect()
@@ -152,7 +153,8 @@ pub(super) fn can_have_own_network(members: &Members) -> bool {
     members.addresses().all(|address| is_name_of_container(address, members))
 }
 
-/// Docker can give a container a name, but not a machine's address, or the name of another container.
+/// Whether the host part of an address can be a container's name. Docker can't give a container a machine's address, or the name
+/// of another container.
 fn is_name_of_container(address: &Address, members: &Members) -> bool {
     let is_name = address.loopback().is_none()
         && !address.host.contains(':')
@@ -161,7 +163,8 @@ fn is_name_of_container(address: &Address, members: &Members) -> bool {
     is_name && members.addresses().filter(|other| other.host == address.host).count() == 1
 }
 
-/// Compose refuses other letters in the name of a service or a volume.
+/// Replaces each non-ASCII character by `u` and its code in hex. Compose refuses such characters in the name of a service or a
+/// volume.
 fn ascii_name(name: &str) -> String {
     let spell =
         |letter: char| if letter.is_ascii() { letter.into() } else { format!("u{:04x}", u32::from(letter)) };

@@ -19,8 +19,9 @@ impl ComposeFile {
         self.containers.iter().all(|container| container.alias.is_some())
     }
 
-    /// Without the project's name, Compose would silently take the volumes of the directory's name. A fixed name for a volume would
-    /// prevent that too, but then `down --volumes` in another project would delete it.
+    /// Returns the YAML that makes Compose fail if `.env` is missing. Without the project's name from that file, Compose would
+    /// silently use volumes named after the directory. A fixed name for a volume would prevent that too, but then `down --volumes`
+    /// in another project would delete it.
     fn environment_check(&self) -> String {
         if self.project.is_none() {
             return String::new();

@@ -36,10 +36,11 @@ use self::protocol::{BUFFER_BYTES, Operation, Reader};
 pub(super) use self::{handshake::Handshake, protocol::Violation, survey::Surveyor};
 use crate::keepalive::PING_INTERVAL;
 
-/// Further messages wait in the server.
+/// The capacity of the queue of incoming messages. Further messages wait in the server.
 const MAX_UNREAD_MESSAGES: usize = 256;
 const MAX_UNREAD_BYTES: usize = 16 << 20;
-/// The host never waits for this connection, since its member's messages would wait too. So replies beyond this are refused.
+/// The capacity for unsent replies, beyond which replies are refused. The host never waits for this connection, since its member's
+/// messages would wait too.
 const MAX_UNSENT_BYTES: usize = 128 << 20;
 pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -139,7 +140,8 @@ impl ClientConnection {
         self.is_up().then(|| self.state.max_payload.load(Ordering::Relaxed))
     }
 
-    /// A reload changes the limit of all connections, but the server tells only new ones.
+    /// Learns the server's current `max_payload` through a temporary connection, in the background. A configuration reload changes
+    /// the limit of all connections, but the server tells only new ones.
     pub(super) fn update_max_payload(&self, handshake: Handshake) {
         let state = Arc::clone(&self.state);
 
@@ -161,7 +163,7 @@ impl ClientConnection {
         self.send(format!("SUB {subject} {} {id}\r\n", queue_group.unwrap_or_default()).into());
     }
 
-    /// What the server has already sent still arrives.
+    /// Ends a subscription. Messages that the server has already sent still arrive.
     pub(super) fn unsubscribe(&self, id: usize) {
         self.send(format!("UNSUB {id}\r\n").into());
     }
@@ -174,7 +176,8 @@ impl ClientConnection {
         self.send(format!("PUB {subject} 0\r\n\r\n").into());
     }
 
-    /// The subject has to be a [client's inbox](crate::subjects::is_client_inbox), and the rest within the server's limit.
+    /// Queues a reply. The subject has to be a [client's inbox](crate::subjects::is_client_inbox), and the headers and the payload
+    /// have to fit the server's limit.
     pub(super) fn publish(&self, inbox: &str, headers: &str, payload: &[u8]) -> Result<()> {
         let start = match headers.len() {
             0 => format!("PUB {inbox} {}\r\n", payload.len()),

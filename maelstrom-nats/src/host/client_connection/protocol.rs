@@ -11,9 +11,10 @@ use tokio::{
 };
 
 pub(super) const BUFFER_BYTES: usize = 64 << 10;
-/// Far beyond a server's limit for subjects, which is 4 KiB by default.
+/// The maximum length of a protocol line. It is far beyond a server's limit for subjects, which is 4 KiB by default.
 const MAX_CONTROL_LINE_BYTES: usize = 1 << 20;
-/// The connection counts as broken after this time without a byte. That of the members notices a failed server sooner.
+/// The time without a received byte after which the connection counts as broken. The members' connection notices a failed server
+/// sooner.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct Reader<R> {
@@ -24,7 +25,7 @@ pub(super) struct Reader<R> {
 pub(super) enum Operation {
     /// The server's description of itself, as JSON.
     Info(Bytes),
-    /// In its subjects, U+FFFD stands for bytes that are not UTF-8.
+    /// A message. In its subjects, U+FFFD stands for bytes that are not UTF-8.
     Message(Message),
     Error(String),
     Ping,
@@ -56,7 +57,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         Self { stream, buffer: BytesMut::new() }
     }
 
-    /// Dropping the future may lose a part of a message.
+    /// Reads the server's next operation. This is not cancel safe: dropping the future may lose a part of a message.
     pub(super) async fn next(&mut self) -> io::Result<Operation> {
         let line = self.line().await?;
         let words: Vec<&[u8]> = line.trim_ascii_end().split(|byte| *byte == b' ').collect();
@@ -78,7 +79,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         }
     }
 
-    /// `size` includes the headers.
+    /// Reads the content of a `MSG` or `HMSG` operation. `size` includes the headers.
     async fn message(
         &mut self,
         subject: &[u8],

@@ -23,9 +23,9 @@ pub(super) struct Access {
     request: String,
     request_pause: u32,
     reply_pause: u32,
-    /// The replies to other accounts since the latest probe has left.
+    /// The number of replies to other accounts since the latest probe was sent.
     replies: Cell<u64>,
-    /// The number of those that went before the probe that is on its way, if one is.
+    /// The number of replies to other accounts that preceded the probe in flight. `None` if no probe is in flight.
     pending: Option<u64>,
     seen: Seen,
     missing_subscription: Option<String>,

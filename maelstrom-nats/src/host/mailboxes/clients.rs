@@ -77,7 +77,7 @@ impl Clients {
         }
     }
 
-    /// Dropping the future loses nothing.
+    /// Waits for the next message from a client, on the current connection or the one that it replaces. This is cancel safe.
     pub(super) async fn next(&mut self) -> (ClientMail, Message) {
         loop {
             let (incoming, is_of_former) = select! {
@@ -128,12 +128,13 @@ impl Clients {
         }
     }
 
-    /// Behind a load balancer, the members' connection may be at another server, and hear nothing of it.
+    /// Whether the current connection's server is in lame duck mode, and the host is not leaving it yet. Behind a load balancer,
+    /// the members' connection may be at another server, and not be told.
     pub(super) fn has_lame_duck(&self) -> bool {
         self.current.as_ref().is_some_and(|link| !link.is_leaving && link.connection.is_lame_duck())
     }
 
-    /// Names the connection for replies.
+    /// Returns the id of the connection that is used for replies.
     pub(in crate::host) fn session(&self) -> Option<u32> {
         self.active().map(|link| link.connection.id)
     }
@@ -152,7 +153,8 @@ impl Clients {
         }
     }
 
-    /// After a refusal it also subscribes again. The server ignores that for the subscriptions that it has, so no call is harmed.
+    /// Publishes a probe, which tests the permissions that serving clients needs. If a subscription was refused, it also repeats
+    /// all subscriptions. The server ignores those that it already has, so no call is harmed.
     pub(in crate::host) fn send_probe(&mut self) {
         let Some(link) = self.current.as_mut().filter(|_| self.former.is_none()) else { return };
         let Some(subjects) = link.access.begin_probe() else { return };
@@ -179,7 +181,7 @@ impl Clients {
         self.active()?.access.refusal()
     }
 
-    /// A client may use any library, so it gets no pieces.
+    /// Publishes a reply to a client. A reply is never split into pieces, since a client may use any NATS library.
     pub(in crate::host) fn reply(&self, inbox: &str, payload: &[u8], error: Option<&Error>) -> Result<()> {
         // A node may have taken the name from a payload.
         if !is_client_inbox(inbox) {
@@ -234,7 +236,7 @@ impl Clients {
         self.current.as_ref().filter(is_usable).or(self.former.as_ref())
     }
 
-    /// Returns what is for the host.
+    /// Handles an event of a connection. Returns the message if it is one that the host has to handle.
     fn receive(&mut self, incoming: Option<Incoming>, is_of_former: bool) -> Option<Message> {
         let link = if is_of_former { self.former.as_mut() } else { self.current.as_mut() }?;
 
@@ -285,7 +287,8 @@ impl Clients {
         }
     }
 
-    /// Makes the subscriptions outside the queue group. If two connections had those, a request would run twice.
+    /// Closes the replaced connection, and makes the subscriptions outside the queue group on the current one. If two connections
+    /// had those subscriptions, a request would run twice.
     fn take_over(&mut self) {
         if let Some(former) = self.former.take() {
             tokio::spawn(former.connection.close());
@@ -353,7 +356,7 @@ fn is_due(last_attempt: Option<Instant>) -> bool {
     last_attempt.is_none_or(|time| time.elapsed() >= ATTEMPT_INTERVAL)
 }
 
-/// Without a connection, it waits for ever.
+/// Returns the next event of a connection. Without a connection, it waits for ever.
 async fn next_of(link: Option<&mut Link>) -> Option<Incoming> {
     match link {
         Some(link) => link.connection.next().await,

@@ -21,7 +21,7 @@ use crate::{connection::Connection, host::client_connection::Violation};
 
 /// How often a refused subscription is tried again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
-/// Further messages of nodes are dropped, while the host is busy.
+/// The capacity for messages from nodes that the host has not handled yet. Further messages are dropped.
 const MAX_UNREAD_BYTES: usize = 128 << 20;
 
 /// What the server has said, and nobody has acted on yet.

@@ -30,12 +30,13 @@ use crate::{
 pub(super) const USER: &str = "node";
 /// NATS gives each request to one host of this group.
 pub(super) const QUEUE_GROUP: &str = "nodes";
-/// A task empties the subscriptions at once, so these are only for a burst.
+/// The capacity of each subscription, in messages. A task empties the subscriptions at once, so it is only needed for a burst.
 const CAPACITY: usize = 16_384;
 /// The host waits while its queue is full, so this capacity suffices for the pieces and pings of the longest
 /// line to four members.
 const QUEUE_CAPACITY: usize = 8_192;
-/// Further messages to nodes are dropped. The largest batch fits in once for each of four members.
+/// The capacity for unsent messages to nodes, beyond which they are dropped. The largest batch fits in once for each of four
+/// members.
 const MAX_UNSENT_BYTES: usize = 200 << 20;
 
 #[derive(Clone, Copy)]
@@ -68,7 +69,7 @@ pub(super) enum ClientMail {
 
 pub(super) struct Mailboxes {
     pub(super) members: Connection,
-    /// This ends only when that connection gives up.
+    /// The messages from the members' connection. The channel closes only when that connection gives up reconnecting.
     from_members: mpsc::UnboundedReceiver<(Message, Reservation)>,
     unsent: Budget,
     member_subjects: [(MemberMail, String); 5],

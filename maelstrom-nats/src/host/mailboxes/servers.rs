@@ -15,7 +15,7 @@ const SHORT_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct ServerWatch {
     surveyor: Surveyor,
-    /// With the members' session at its start.
+    /// The running survey, with the session of the members' connection at its start.
     running: Option<(JoinHandle<Survey>, u64)>,
     due: Instant,
     /// The session in which the latest survey has advised to leave.

@@ -24,7 +24,7 @@ pub struct Acknowledged<'c> {
 }
 
 impl<'c> Acknowledged<'c> {
-    /// Returns those of a run with this function.
+    /// Returns the successful operations of a run that have the function `f`.
     pub(super) fn all(
         run: &'c Run,
         f: &'c str,

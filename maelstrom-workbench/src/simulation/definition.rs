@@ -45,7 +45,7 @@ use crate::{
 pub(super) struct TestDefinition {
     pub(super) operations: Operations,
     pub(super) scripts: Vec<Scenario>,
-    /// All its [setups](super::Simulation::setup), one after the other.
+    /// All [setups](super::Simulation::setup) of the test, combined into one script that runs them in turn.
     pub(super) setup_script: Option<Scenario>,
     /// The loads in the node's types.
     pub(super) loads: Vec<Draw>,
@@ -55,16 +55,16 @@ pub(super) struct TestDefinition {
     pub(super) specification: Option<fn() -> Specification>,
     pub(super) messages_of_model: Option<&'static Messages>,
     pub(super) fingerprint: Option<HashState>,
-    /// The types that it covers, with their names.
+    /// The node types that the fingerprint covers, with their names.
     pub(super) fingerprinted: Vec<(TypeId, &'static str)>,
     pub(super) lookups: Arc<Lookups>,
-    /// `None` unless the test [watches](Self::watching_activity) it.
+    /// The record of whether any handler has run. `None` unless the test [watches](Self::watching_activity) that.
     pub(super) activity: Option<Activity>,
     pub(super) roles: Roles,
     /// The options of the cluster. The layout here lacks what follows from the roles. The seed here is the
     /// model checker's, which no schedule changes.
     pub(super) config: ClusterOptions,
-    /// If it is not set, `config` has the total number of clients.
+    /// The number of clients per node. If it is not set, `config` has the total number of clients.
     pub(super) clients_per_node: Option<usize>,
     pub(super) seeds: Range<u64>,
     pub(super) search: Search,
@@ -81,7 +81,7 @@ pub(super) struct TestDefinition {
     pub(super) allowed: BTreeSet<Quirk>,
     /// The panics that its runs have printed.
     pub(super) panic_sites: PanicSites,
-    /// The methods that were called, of those whose options do not always apply.
+    /// The builder methods that were called, among those whose options do not always apply.
     pub(super) given: BTreeMap<&'static str, &'static TestOption>,
 }
 
@@ -89,7 +89,7 @@ pub(super) struct TestDefinition {
 #[derive(Clone)]
 pub(super) enum Operations {
     Workload(Arc<dyn Workload + Send + Sync>),
-    /// In the node's own types.
+    /// Operations in the node's own request and reply types.
     Typed(Typed),
 }
 
@@ -147,7 +147,7 @@ impl TestDefinition {
         }
     }
 
-    /// Whether Maelstrom has its workload and its options, and the faults of this run.
+    /// Whether Maelstrom supports the test's workload and options, and the faults of this run.
     pub(super) fn could_run_in_maelstrom(&self, run: &Schedule) -> bool {
         let Operations::Workload(workload) = &self.operations else { return false };
 
@@ -163,7 +163,7 @@ impl TestDefinition {
             && !self.has_derived_load()
     }
 
-    /// Returns a copy that notes from now on whether its nodes do anything.
+    /// Returns a copy of the test that records from now on whether its nodes do anything.
     pub(super) fn watching_activity(&self) -> Self {
         // A derived test names what it has not tested, and a schedule takes the place of any load.
         let is_watched = !self.has_derived_load() && self.config.schedule.is_none();
@@ -175,12 +175,12 @@ impl TestDefinition {
         test
     }
 
-    /// Returns the warning, if its nodes are known to have done nothing so far.
+    /// Returns a warning if the test's nodes are known to have done nothing so far.
     pub(super) fn idleness(&self) -> Option<Diagnostic> {
         self.activity.as_ref()?.idleness(!self.has_no_load())
     }
 
-    /// Says what its runs have left untested, however valid each of them is.
+    /// Returns what the test's runs have left untested, even if each of them is valid.
     pub(super) fn doubt(&self) -> Option<Diagnostic> {
         let one_way = match &self.operations {
             Operations::Typed(typed) => typed.one_way.as_ref(),
@@ -194,12 +194,12 @@ impl TestDefinition {
         !self.scripts.is_empty() || self.setup_script.is_some()
     }
 
-    /// Whether each node has one more worker, whose operations are the calls of those.
+    /// Whether each node has one more worker, whose operations are the calls of the scenarios and the setup.
     pub(super) fn has_scripted_workers(&self) -> bool {
         self.has_scripts() && !self.has_administration()
     }
 
-    /// Whether they run beside a workload, whose checker would not know their calls.
+    /// Whether scenarios or a setup run beside a workload, whose checker would not know their calls.
     pub(super) fn has_administration(&self) -> bool {
         self.has_scripts() && matches!(self.operations, Operations::Workload(_))
     }

@@ -25,17 +25,17 @@ const CLIENT_TIMEOUT: Duration = Duration::from_millis(300);
 /// The length of a run of one node, and that of a cluster, which needs time for elections.
 const SHORT_RUN: Duration = Duration::from_secs(4);
 const LONG_RUN: Duration = Duration::from_secs(10);
-/// A run has this many calls for each handler, within the limits, since a call often needs others before it.
+/// The number of calls per handler in a run, within `MIN_CALLS` and `MAX_CALLS`. A call often needs others before it.
 const CALLS_PER_HANDLER: u32 = 20;
 const MIN_CALLS: u32 = 120;
 const MAX_CALLS: u32 = 480;
 
-/// What a test says about its derived load.
+/// The settings of a test's derived load.
 #[derive(Clone, Default)]
 pub(super) struct Derivation {
-    /// For the first version of the node, if the test has such a load.
+    /// The parameter reader of the node's first version, if the test has a derived load.
     first: Option<ReadParameter>,
-    /// For the later versions, which may be declared before the load.
+    /// The parameter readers of the later versions, which may be declared before the load.
     later: Vec<ReadParameter>,
     hints: Hints,
     /// The faults that the preset has added, if the test began with it.
@@ -178,8 +178,7 @@ impl TestDefinition {
             && !self.search.survives.iter().any(is_of_kind)
     }
 
-    /// # Panics
-    /// If the test has a mistake that concerns this load.
+    /// Returns the test's derived load, if it has one.
     #[track_caller]
     pub(super) fn derived_load(&self) -> Option<Arc<DerivedLoad>> {
         let Derivation { first, later, hints, load, .. } = &self.derivation;
@@ -227,7 +226,8 @@ impl TestDefinition {
         self.derived_load().map_or_default(|load| Assessment::of(outcomes, &load, is_replay))
     }
 
-    /// Completes a run's list of what no longer fits in the test's saved schedule.
+    /// Warns of each part of the test's saved schedule that does not fit the node any more, including the mismatches that the run
+    /// itself has found.
     pub(super) fn report_mismatches(&self, run: &mut Run) {
         let is_mismatch = |note: &mut Diagnostic| note.kind == DiagnosticKind::OutdatedSchedule;
         let of_links: Vec<String> = run.remarks.extract_if(.., is_mismatch).map(|it| it.text).collect();
@@ -246,13 +246,14 @@ impl TestDefinition {
         self.derive_again();
     }
 
-    /// Notes the type of a version that was just added to any role.
+    /// Records the parameter reader of a version that was just added. It is ignored unless the version belongs to the test's own
+    /// role.
     pub(super) fn add_reader(&mut self, reader: ReadParameter) {
         self.derivation.later.resize(self.roles.own().versions.len() - 1, reader);
         self.derive_again();
     }
 
-    /// Follows a change of the test's nodes, loads or faults.
+    /// Discards the cached derived load and recomputes the preset's faults, after the test's nodes, loads or faults have changed.
     pub(super) fn derive_again(&mut self) {
         self.derivation.load = OnceLock::new();
         let Some(former) = self.derivation.preset_faults.take() else { return };

@@ -55,7 +55,8 @@ impl<N: Node> Simulation<N> {
 }
 
 impl TestDefinition {
-    /// Returns each freedom without which a failing run passes, with the declaration that removes it. `config` has made that run.
+    /// Returns the variations of `explore` without which a failing run passes (overtaking messages, two clients at a node), each
+    /// with the declaration that turns it off. `config` has made that run.
     pub(super) fn freedoms_needed_by(&self, run: &Run, config: &ClusterOptions) -> Vec<&'static str> {
         let Some(failure) = Failure::of(run).filter(|_| self.spec.strategy == OVERTAKING) else {
             return Vec::new();

@@ -32,7 +32,7 @@ const STEPS_PER_CALL: f64 = 0.6;
 const MAX_STEPS_PER_RUN: f64 = 200.0;
 
 impl TestDefinition {
-    /// Returns why a node can't be called without a cluster, as what it or its test has.
+    /// Returns the feature of the node or its test that prevents calling the node without a cluster, if there is one.
     pub(super) fn obstacle_to_direct_calls(&self) -> Option<&'static str> {
         let versions = &self.roles.own().versions;
 
@@ -56,7 +56,8 @@ impl TestDefinition {
             && !self.roles.own().versions[0].messages.durable_fields().is_empty()
     }
 
-    /// Continues a search whose runs have found nothing. Returns the report of a failure, and otherwise completes the search's `run`.
+    /// Runs the feedback-guided fuzzing phase, after the runs of a search have found nothing. Returns the report of a failure,
+    /// and otherwise adds the phase's warnings to the search's `run`.
     pub(super) fn run_guided_phase(
         &self,
         run: &mut Run,

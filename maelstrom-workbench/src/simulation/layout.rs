@@ -152,7 +152,7 @@ impl TestDefinition {
         Layout { has_administration, has_calls, ..self.roles.layout(&self.config.layout) }
     }
 
-    /// Panics if a property would stop seeing nodes when they are upgraded, and then hold of none.
+    /// Panics if a property would not see nodes after their upgrade, and so would hold vacuously.
     #[track_caller]
     pub(super) fn check_properties_see_all_versions(&self) {
         let versions = &self.roles.own().versions;
@@ -239,7 +239,7 @@ impl TestDefinition {
         self.rename_nodes();
     }
 
-    /// The names of the nodes follow from their roles.
+    /// Recomputes the names of the nodes from their roles.
     fn rename_nodes(&mut self) {
         self.config.nodes = self.roles.node_names();
         self.derive_again();

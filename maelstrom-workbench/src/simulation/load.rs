@@ -26,7 +26,8 @@ use crate::{
     },
 };
 
-/// The default timeout of the engine in which calls are drawn. No call asks for it, so each timeout that one asks for shows.
+/// The default timeout of the engine in which calls are drawn. No call sets this value, so any timeout that a call sets can be
+/// detected.
 const UNSET_TIMEOUT: Duration = Duration::new(u64::MAX, 0);
 
 /// A call of a typed client, whatever it returns: `client.balance("a").into()`. It keeps its options, such as

@@ -17,9 +17,9 @@ use crate::{
 /// The names that properties have looked for, in one run or one model check.
 #[derive(Default)]
 pub(super) struct Lookups {
-    /// What the nodes handle, if operations are named after that.
+    /// The messages that each node type handles, if operations are named after requests.
     handled: Option<Vec<&'static Messages>>,
-    /// Whether each was ever found.
+    /// The names that were looked up, by their kind, each with whether it was ever found.
     found: Mutex<BTreeMap<Named, BTreeMap<String, bool>>>,
 }
 
@@ -76,7 +76,7 @@ impl Lookups {
 }
 
 impl TestDefinition {
-    /// Returns the test for one run or model check.
+    /// Returns a copy of the test with an empty record of looked-up names, for one run or model check.
     pub(super) fn with_new_lookups(&self) -> Self {
         let types = self.roles.iter().flat_map(|role| &role.versions);
         let handled = matches!(self.operations, Operations::Typed(_))
@@ -85,7 +85,7 @@ impl TestDefinition {
         Self { lookups: Arc::new(Lookups { handled, ..Lookups::default() }), ..self.clone() }
     }
 
-    /// Adds the warnings of names to the result of its model check.
+    /// Adds a warning to the result of a model check for each name or fingerprinted type that matched nothing.
     pub(super) fn with_unmatched_names(&self, mut result: Exploration) -> Exploration {
         let mut warnings = self.lookups.warnings(result.failure.as_ref().map(|failure| &failure.run));
 

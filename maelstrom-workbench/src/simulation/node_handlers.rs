@@ -7,7 +7,8 @@ use maelstrom::driver_api::UnrunHandlers;
 use super::roles::{NodeType, Roles};
 use crate::harness::handler_coverage::HandlerCoverage;
 
-/// A list for each type that has started. All nodes of a type share it, whatever their role, and also after a restart.
+/// The handlers that have not run yet, for each node type that has started. All nodes of a type share one list, whatever their
+/// role, and also after a restart.
 #[derive(Clone, Default)]
 pub(super) struct NodeHandlers(Rc<RefCell<BTreeMap<TypeId, UnrunHandlers>>>);
 

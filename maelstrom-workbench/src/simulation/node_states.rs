@@ -55,7 +55,7 @@ impl<'s> NodeStates<'s> {
 }
 
 impl DeclaredProperty {
-    /// Returns it for a cluster with these roles.
+    /// Converts the declared property to one that a scheduler can check, for a cluster with these roles.
     pub(super) fn for_roles(&self, roles: &Roles, lookups: &Arc<Lookups>) -> Property {
         let types: Vec<TypeId> =
             roles.iter().flat_map(|role| &role.versions).map(|version| version.id).collect();

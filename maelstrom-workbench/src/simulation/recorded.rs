@@ -25,7 +25,7 @@ use crate::{
 
 const VARIABLE: &str = "MAELSTROM_RECORD";
 const MAX_MIB: u64 = 64;
-/// The search for call sequences is as long as the fuzzing phase after this many runs.
+/// The budget of the search for call sequences: it gets as many steps as the fuzzing phase after this many runs.
 const RUNS: u64 = 400;
 
 /// Why a golden file is not written.
@@ -192,7 +192,7 @@ fn is_recording() -> bool {
     }
 }
 
-/// A file that can't be read is never replaced, since its calls may be the work of a person.
+/// Reads a golden file, and panics if it can't be read. Such a file is never replaced, since a person may have written its calls.
 #[track_caller]
 fn read(path: &Path, records: bool) -> GoldenFile {
     let advice =

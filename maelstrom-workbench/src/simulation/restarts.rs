@@ -82,7 +82,8 @@ impl TestDefinition {
         );
     }
 
-    /// Returns engines like those of the run, which no report or coverage knows of.
+    /// Returns a factory for the engines of restarted copies. They are like those of the run, but do not count towards any report
+    /// or coverage.
     pub(super) fn engines_of_copies(&self, config: &ClusterOptions) -> CreateEngine<'_> {
         let (names, seed) = (config.nodes.clone(), config.seed);
         let delays_first_messages = config.rules().delays_first_messages;

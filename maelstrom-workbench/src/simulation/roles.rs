@@ -24,7 +24,7 @@ type Configure = Box<dyn Fn(usize) -> UnstartedNode + Send + Sync>;
 /// All roles, and what their nodes have in common.
 #[derive(Clone)]
 pub(super) struct Roles {
-    /// The first is that of the test's own type.
+    /// The roles, beginning with that of the test's own node type.
     all: Vec<Role>,
     pub(super) interception: Option<Interception>,
 }
@@ -35,7 +35,7 @@ pub(super) struct Role {
     /// The number of nodes at the beginning, and that of spare ones.
     pub(super) founders: usize,
     pub(super) spares: usize,
-    /// Oldest first. There is at least one.
+    /// The versions of the role's node type, oldest first. There is at least one.
     pub(super) versions: Vec<NodeType>,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct Role {
 #[derive(Clone)]
 pub(super) struct NodeType {
     pub(super) id: TypeId,
-    /// Without its path.
+    /// The name of the type, without its module path.
     pub(super) name: &'static str,
     pub(super) path: &'static str,
     pub(super) handlers: fn() -> UnrunHandlers,
@@ -158,7 +158,7 @@ impl Role {
         Self { name: name.to_owned(), founders, spares: 0, versions: vec![first_version] }
     }
 
-    /// Returns the reads that all versions have, if there are any.
+    /// Returns the requests that all versions of the role declare as reads, if there are any.
     fn reads(&self) -> Option<BTreeSet<String>> {
         let of_versions = self.versions.iter().map(|version| version.messages.declared().reads());
         of_versions.reduce(|common, reads| &common & &reads).filter(|common| !common.is_empty())
@@ -170,12 +170,13 @@ impl Role {
 }
 
 impl NodeType {
-    /// `config` gets the index of a node within its role.
+    /// Describes the node type `N`. `config` gets the index of a node within its role.
     pub(super) fn new<N: Node>(config: impl Fn(usize) -> N::Config + Send + Sync + 'static) -> Self {
         Self::with::<N>(Box::new(move |index| UnstartedNode::new::<N>(config(index))))
     }
 
-    /// For a type that takes no configuration. `setter` is the method that would give it one.
+    /// Describes a node type that takes no configuration. If it needs one after all, creating a node panics and names the method
+    /// `setter`.
     pub(super) fn without_config<N: Node>(setter: &'static str) -> Self {
         Self::with::<N>(Box::new(move |_| {
             let none: Box<dyn Any> = Box::new(());

@@ -7,7 +7,8 @@ use crate::model_check::trace::Origin;
 
 /// The smallest number that is treated as a unique id, unless several seeds draw it.
 const LEAST_ID: u128 = 1_000_000;
-/// Of scripts that differ only in their ids, this many are searched. A node may choose a shard by an id.
+/// The maximum number of samples that are searched among those that differ only in their ids. More than one is needed, since a
+/// node may choose a shard by an id.
 const SAMPLES_PER_SHAPE: usize = 3;
 
 impl TestDefinition {

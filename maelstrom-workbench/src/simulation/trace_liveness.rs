@@ -12,7 +12,8 @@ use crate::{
 };
 
 impl TestDefinition {
-    /// Makes a search. If that has failed a property that its trace can't judge, it is made again without that property.
+    /// Runs the model check `check`. If that fails a liveness property which can't be judged on a trace, runs it again without
+    /// that property.
     pub(super) fn with_fair_liveness(&self, check: &dyn Fn(&Self) -> Exploration) -> Exploration {
         let result = check(self);
         let Some(failure) = &result.failure else { return result };

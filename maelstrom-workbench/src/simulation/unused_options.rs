@@ -9,7 +9,7 @@ use crate::{
     harness::record::Diagnostic,
 };
 
-/// The workloads of Maelstrom that have consistency models begin so. A user's own checker may read them, too.
+/// The name prefix of Maelstrom's workloads that have consistency models. A user's own checker may read those models, too.
 const TRANSACTIONS: &str = "txn-";
 
 impl TestDefinition {

@@ -50,7 +50,7 @@ pub struct ClusterOptions {
     pub layout: Layout,
     /// The number of clients.
     pub concurrency: usize,
-    /// Whether the test has left that number open, so that a search may give each node a second client.
+    /// Whether the test has left the number of clients open, so that a search may give each node a second client.
     #[doc(hidden)]
     pub may_add_clients: bool,
     /// The number of operations per second of all clients together. If it is zero, there are only final operations.
@@ -59,13 +59,14 @@ pub struct ClusterOptions {
     pub time_limit: Duration,
     /// The latencies of messages.
     pub latency: Latency,
-    /// How long a client waits for a reply, if not as long as its workload says.
+    /// How long a client waits for a reply, if that overrides the workload's timeout.
     #[doc(hidden)]
     pub client_timeout: Option<Duration>,
     /// The time from the end of all faults to the final operations and the check of liveness, if not the default.
     #[doc(hidden)]
     pub recovery_time: Option<Duration>,
-    /// The time from the end of all operations and faults within which nodes have to stop sending, if they have to.
+    /// The time after the end of all operations and faults within which nodes have to stop sending messages, if the test requires
+    /// that.
     #[doc(hidden)]
     pub silent_within: Option<Duration>,
     /// The types of the requests that need not be served again after the run.
@@ -76,7 +77,7 @@ pub struct ClusterOptions {
     /// The longest time by which a search may delay a message, if that is bounded.
     #[doc(hidden)]
     pub max_delay: Option<Duration>,
-    /// The name of the strategy of all runs of a search, if they are not to take turns.
+    /// The name of the strategy that makes all runs of a search. If it is `None`, the strategies take turns.
     #[doc(hidden)]
     pub only_strategy: Option<String>,
     /// The topology that workloads such as broadcast propose to the nodes.
@@ -87,7 +88,7 @@ pub struct ClusterOptions {
     pub schedule: Option<Arc<Schedule>>,
     /// Whether the backend runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
     pub scenario: bool,
-    /// Set if the backend runs a setup before the main phase. That has the clients of a scenario.
+    /// The options of the setup, if the backend runs one before the main phase. A setup has clients like those of a scenario.
     #[doc(hidden)]
     pub setup: Option<SetupOptions>,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
@@ -99,7 +100,8 @@ pub struct ClusterOptions {
 
     /// Whether to record a journal of all messages.
     pub journal: bool,
-    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
+    /// The period, by the journal's clock, in which simulated nodes record their [states](crate::Run::states). With `None` they
+    /// record none.
     pub states: Option<RangeInclusive<Duration>>,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
@@ -135,10 +137,10 @@ pub struct Variation {
     pub has_varied_latency: bool,
     /// The test's own rate, if the search has chosen the rate of this run.
     pub own_rate: Option<f64>,
-    /// A schedule that fails too, with a load and a length that the test could have had. Shrinking begins there, since it might otherwise
-    /// end with a mere overload, or a mere lack of time.
+    /// The schedule from which shrinking starts: one that fails too, with a load and a length that the test could have had.
+    /// Otherwise shrinking might end with a mere overload, or a mere lack of time.
     pub shrinks_from: Option<Arc<Schedule>>,
-    /// Whether it is a short run between the runs of a search, or a control run of one.
+    /// Whether the run is a short run or a branch between the ordinary runs of a search, or a control run of such a run.
     pub is_extra: bool,
     /// The factor by which the strategy multiplies its durations, if that is more than 1.
     pub time_scale: Option<u32>,
@@ -152,26 +154,28 @@ pub struct Variation {
     pub skips_recovery: bool,
 }
 
-/// How a run differs that is one of many, made to answer a question about the test.
+/// The changes to the options of an auxiliary run, such as a control run or a rerun of a diagnosis.
 #[derive(Clone, Debug, Default)]
 pub struct Experiment {
     /// The faults of the run whose schedule this one replays. They do not recur, but their limits still hold.
     pub replayed_faults: Vec<Nemesis>,
     /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
     pub redraw: Option<(Duration, u64)>,
-    /// Whether checks are [quick](crate::checker::Options::quick).
+    /// Whether the checkers run in their [quick](crate::checker::Options::quick) mode.
     pub quick_checks: bool,
-    /// The names of the properties that are checked, if not all. No other may end a control run before its question is answered.
+    /// The names of the properties to check, or `None` for all. No other property may end a control run before its question is
+    /// answered.
     pub only_properties: Option<Vec<String>>,
-    /// The numbers of the steps that record a state in its time, if not all. Then the last five thousand are not the only ones kept.
+    /// The numbers of the steps that record a state within the period of `states`, or `None` for all. If it is set, the limit of
+    /// the last five thousand states does not apply.
     pub steps_with_states: Option<RangeFrom<u64>>,
     /// Whether a liveness property that fails says when it stopped holding. That takes an evaluation after each step.
     pub lapses: bool,
-    /// Whether a property that fails leaves out the states of the nodes. Formatting them can cost more than the run.
+    /// Whether the message of a failing property leaves out the states of the nodes. Formatting them can cost more than the run.
     pub is_unexplained: bool,
 }
 
-/// The rules of a run that a steps file names, where they are not the default. With them, its steps still mean the same run.
+/// Compatibility switches that a steps file names, so that its steps still mean the same run although the defaults have changed.
 ///
 /// New files contain the run's schedule, so a change to how faults or operations are drawn needs no further rule.
 #[derive(Clone, Copy, Debug, Default)]
@@ -181,7 +185,8 @@ pub struct SavedRules {
     pub clients: bool,
     /// Faults are not fitted to a low time limit. The strategies of a search have this rule too.
     pub faults: bool,
-    /// Of kills that are due together the first declared goes first, and messages can be later than a kill waits for.
+    /// Whether the earlier rules for kills apply: of kills that are due together, the first declared goes first, and messages can
+    /// be delayed for longer than a kill waits for them.
     pub kills: bool,
 }
 
@@ -212,15 +217,15 @@ pub struct RunLimits {
 }
 
 impl SetupOptions {
-    /// A short test does not make its cluster start any sooner.
+    /// The minimum time limit of a setup, since a short test does not make its cluster start any sooner.
     const MIN_TIME_LIMIT: Duration = Duration::from_secs(60);
 
-    /// Takes the options as the test has given them.
+    /// Derives the options of the setup from those that the test has given.
     pub(crate) fn of(given: &ClusterOptions) -> Self {
         Self { latency: given.latency.mean, time_limit: given.time_limit.max(Self::MIN_TIME_LIMIT) }
     }
 
-    /// Says that the setup has reached its time limit.
+    /// Returns the message for a setup that has reached its time limit.
     pub(crate) fn describe_timeout(self) -> String {
         format!("the setup did not end within {:?}", self.time_limit)
     }
@@ -330,7 +335,7 @@ impl ClusterOptions {
         self.variation.steering.is_some() || self.variation.branches.is_some()
     }
 
-    /// Whether its nemeses or its schedule let time jump.
+    /// Whether the run's nemeses or its schedule include jumps of time.
     pub(crate) fn has_time_jumps(&self) -> bool {
         match &self.schedule {
             Some(schedule) => schedule.jumps().next().is_some(),
@@ -347,7 +352,8 @@ impl ClusterOptions {
         }
     }
 
-    /// Returns the opening of one of its faults.
+    /// Returns the time ranges in which the first steps of a recurring fault have to happen, so that they fit into the run. The
+    /// result is empty if they are not constrained.
     pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
         // After a kill at the very beginning, most of a short run would be a recovery without late messages.
         let is_short = self.variation.steering.as_ref().is_some_and(|it| it.strategy.makes_messages_late());
@@ -361,7 +367,7 @@ impl ClusterOptions {
         if has_length && self.rules().fits_faults { nemesis.opening(self.time_limit) } else { Opening::new() }
     }
 
-    /// Whether any of its faults is fitted to its length.
+    /// Whether the first steps of any recurring fault are constrained to fit into the run's length.
     fn has_opening(&self) -> bool {
         self.nemeses.iter().any(|nemesis| !self.opening(nemesis).is_empty())
     }
@@ -375,7 +381,7 @@ impl ClusterOptions {
         tolerance
     }
 
-    /// Whether it has faults that only a search can ask for.
+    /// Whether the run has faults that only a search can configure, so that ordinary options can't reproduce it.
     #[doc(hidden)]
     pub fn needs_search(&self) -> bool {
         let lacks_opening = !self.rules().fits_faults
@@ -383,7 +389,7 @@ impl ClusterOptions {
         lacks_opening || self.is_steered() || self.tolerance().calm_recovery().is_some()
     }
 
-    /// Returns the configuration that replays a schedule, with the nodes and the clients of that.
+    /// Returns the configuration that replays a schedule, with the schedule's nodes and clients.
     pub(crate) fn replaying(&self, schedule: Schedule) -> Self {
         let replayed_faults = self.tolerance().faults().to_vec();
 
@@ -421,12 +427,12 @@ impl ClusterOptions {
         self.time_to_recover().max(RECOVERY_TIME).saturating_add(hops)
     }
 
-    /// The part of a recovery in which nodes have to be silent, if they have to.
+    /// Returns the part of the recovery in which nodes have to be silent, if the test requires silence.
     pub(crate) fn quiet_time(&self) -> Option<QuietTime> {
         Some(QuietTime { from: self.silent_within?, until: self.time_to_recover() })
     }
 
-    /// Whether nodes have to fall silent, but the recovery is over by then.
+    /// Whether nodes have to fall silent, but the recovery ends before the time from which they have to be silent.
     #[doc(hidden)]
     pub fn has_no_time_for_silence(&self) -> bool {
         self.quiet_time().is_some_and(|quiet| quiet.until <= quiet.from)

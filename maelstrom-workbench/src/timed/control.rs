@@ -16,7 +16,7 @@ use crate::harness::{
     schedule::{Schedule, Scheduled, Step},
 };
 
-/// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
+/// The tolerance for the time of the same failure in two runs, which differs because other messages draw other latencies.
 const MARGIN: Duration = Duration::from_millis(50);
 
 /// The control runs of one failing run. Each looks for one problem alone, so that the result for one property
@@ -24,9 +24,9 @@ const MARGIN: Duration = Duration::from_millis(50);
 pub(crate) struct ControlRuns<'r> {
     pub(crate) run: &'r Run,
     pub(crate) config: &'r ClusterOptions,
-    /// Returns `None` if no run can be made.
+    /// Makes a control run with these options, or returns `None` if no run can be made.
     rerun: &'r mut dyn FnMut(ClusterOptions) -> Option<Run>,
-    /// When the runs without a load have failed, by their problem and their end.
+    /// The cached times at which control runs without a load have failed, by the kind of problem and the end of their schedule.
     idle_failures: BTreeMap<(DiagnosticKind, Duration), Option<Duration>>,
 }
 
@@ -112,7 +112,8 @@ impl<'r> ControlRuns<'r> {
         self.time_of_failure(kind, without_faults(failing))
     }
 
-    /// Runs two schedules, with a recovery between them.
+    /// Runs two schedules one after the other, with a recovery between them. Returns when the problem of this kind occurred, if
+    /// it did.
     fn run_in_turn(
         &mut self,
         kind: &DiagnosticKind,
@@ -127,7 +128,7 @@ impl<'r> ControlRuns<'r> {
         self.time_of_failure(kind, Schedule { steps, end, ..self.run.schedule.clone() })
     }
 
-    /// Runs a schedule in the cluster of the failing run.
+    /// Replays a schedule in the cluster of the failing run. Returns when the problem of this kind occurred, if it did.
     fn time_of_failure(&mut self, kind: &DiagnosticKind, schedule: Schedule) -> Option<Duration> {
         let Schedule { seed, concurrency, ref nodes, .. } = self.run.schedule;
         // A property may wait for the final jumps, as it waits for the recovery.
@@ -159,7 +160,8 @@ pub(super) fn with_faults_ended(schedule: &Schedule) -> Schedule {
     ended
 }
 
-/// Upgrades, joins and leaves stay, since a property may wait for them as it waits for operations.
+/// Returns the schedule without its faults. Upgrades, downgrades, joins and leaves stay, since a property may wait for them as it
+/// waits for operations.
 fn without_faults(schedule: &Schedule) -> Schedule {
     let load = schedule.steps.iter().filter(|step| match step.action {
         Scheduled::Fault(Fault::Node(change, _)) => change != NodeChange::DiskLoss,

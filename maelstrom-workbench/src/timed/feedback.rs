@@ -93,7 +93,8 @@ impl MomentSampler {
         (rising != 0).then_some(Situation { rising, holding })
     }
 
-    /// Keeps the first, second, fourth and so on of a situation's moments. Early ones are cheaper to repeat.
+    /// Counts a moment of a situation, and keeps it if it is the first, second, fourth, eighth and so on. Early moments are
+    /// cheaper to repeat.
     pub(crate) fn add(&mut self, situation: Situation, time: Duration, steps: u64) {
         let count = self.counts.entry(situation).or_default();
         *count += 1;

@@ -18,10 +18,11 @@ use crate::{
 /// The number of moments that are kept for one situation.
 const MOMENTS_PER_SITUATION: usize = 32;
 
-/// The number of situations that are kept. Many properties that change independently would give any number.
+/// The maximum number of situations that are kept. Many properties that change independently would otherwise give any number of
+/// them.
 const MAX_SITUATIONS: usize = 1_000;
 
-/// The number of branch points in one run, which the command that reproduces it has to list.
+/// The maximum number of branch points in one run. The command that reproduces the run has to list them all.
 const MAX_DEPTH: usize = 8;
 
 /// The seeds of branches are below this bound, so that the command stays short.
@@ -33,7 +34,7 @@ const STEPS_OF_CONTINUATION: f64 = 500.0;
 /// The number of branches after which a moment has half its first weight. Most moments lead nowhere, however rare they are.
 const HALVING_BRANCHES: f64 = 4.0;
 
-/// The number of holding properties beyond which a situation gains no more weight.
+/// The number of true properties beyond which a situation gains no more weight.
 const MAX_DOUBLINGS: u32 = 4;
 
 /// A run, and the moments of it from which the search may branch.

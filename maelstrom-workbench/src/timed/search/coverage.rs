@@ -22,9 +22,9 @@ pub struct Coverage {
     strategies: Vec<StrategyRuns>,
     /// The properties that have to hold sometimes.
     sometimes: Vec<String>,
-    /// The number of runs and short runs in which each of them held.
+    /// The number of runs, including short runs, in which each `sometimes` property held.
     reached: BTreeMap<String, usize>,
-    /// The number of branches in which each of them held.
+    /// The number of branches in which each `sometimes` property held.
     reached_in_branches: BTreeMap<String, usize>,
     branches: usize,
     handlers: HandlerCoverage,
@@ -38,7 +38,8 @@ pub struct Coverage {
     /// The length of the fuzzing phase, if the search has had one.
     pub(crate) guided_steps: Option<u64>,
     pub(crate) guided_early_ends: EarlyEnds,
-    /// The number of discounted runs, by what has failed in them. They cover nothing.
+    /// The number of runs whose failure was discounted as possibly due to the load, by what has failed in them. They add no
+    /// coverage.
     discounted: BTreeMap<String, usize>,
     pub(crate) early_ends: EarlyEnds,
 }
@@ -47,7 +48,7 @@ pub struct Coverage {
 struct StrategyRuns {
     name: &'static str,
     runs: u64,
-    /// What the test lacks for it.
+    /// What the test lacks to use this strategy, if anything.
     lack: Option<&'static str>,
 }
 
@@ -169,7 +170,7 @@ impl Coverage {
         self.handlers.unrun()
     }
 
-    /// `20 plain, 10 swarm`.
+    /// Formats the number of runs of each strategy: `20 plain, 10 swarm`.
     pub(super) fn runs(&self) -> String {
         let counts: Vec<String> =
             self.runs_by_strategy().map(|(name, runs)| format!("{runs} {name}")).collect();

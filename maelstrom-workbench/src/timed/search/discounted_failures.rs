@@ -20,18 +20,18 @@ use crate::{
 pub(super) struct DiscountedFailure {
     /// A description of what has failed, for the user.
     pub(super) expectation: String,
-    /// Whether the search can no longer be valid: no control run has shown that the load is the cause.
+    /// Whether the failure keeps the search from being valid, because no control run has shown that the load is the cause.
     pub(super) is_doubtful: bool,
 }
 
-/// The cause of a problem in a run with a varied load. Of several problems, the one with the first of these
-/// counts.
+/// The cause of a problem in a run with a varied load. If a run has several problems, the one with the earliest variant counts.
 enum FailureCause {
-    /// The search reports the failure. An overloaded run comes with the part of its schedule that fails too.
+    /// The nodes are the cause, so the search reports the failure. An overloaded run comes with the part of its schedule that
+    /// fails too.
     Nodes(Option<Schedule>),
-    /// The search goes on, but can no longer be valid.
+    /// The cause is unknown. The search goes on, but can't be valid any more.
     Unknown(LoadChange),
-    /// The search goes on, and only warns.
+    /// The load is the cause. The search goes on, and only warns.
     Load(LoadChange),
 }
 
@@ -43,7 +43,7 @@ enum LoadChange {
 }
 
 impl DiscountedFailure {
-    /// For a [short run](super::short_runs) that passes with more time.
+    /// Creates the discounted failure of a [short run](super::short_runs) that passes with more time.
     pub(super) fn of_short_run() -> Self {
         Self { expectation: "a final check".to_owned(), is_doubtful: false }
     }

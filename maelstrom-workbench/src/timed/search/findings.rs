@@ -30,9 +30,9 @@ pub(super) struct Findings {
     pub(super) has_success: bool,
     /// Whether a signal has kept a run from being made.
     is_interrupted: bool,
-    /// Of the valid runs with the options as given.
+    /// The faults that had no effect in the valid runs with the test's own options.
     unused_faults: UnusedFaults,
-    /// The gaps of all runs, since each may have hidden a failure.
+    /// The warnings about what was left unchecked, from all runs, since each may have hidden a failure.
     gaps: BTreeSet<Diagnostic>,
     timers: TimerFindings,
     /// The run to return.
@@ -47,7 +47,7 @@ struct RankedRun {
     config: ClusterOptions,
 }
 
-/// Where a run stands in its search.
+/// The position of a run in the order of its search.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     /// The number of the ordinary run, from 0. For a short run or a branch, this is the ordinary run that it follows.
@@ -73,15 +73,15 @@ impl Place {
         self.kind != RunKind::Ordinary
     }
 
-    /// Of two failures, a search returns the one that comes first by this. No extra run comes before a run of the first round, so
-    /// that a search which begins with the seed of such a run repeats it.
+    /// Returns the sort key that decides which of two failures a search returns. No short run or branch comes before a run of the
+    /// first round, so that a search which begins with the seed of such a run repeats it.
     fn order(self) -> (u64, bool, u64, RunKind) {
         let Self { number, kind } = self;
         (if self.is_extra() { number.max(RUNS_PER_ROUND) } else { number }, self.is_extra(), number, kind)
     }
 }
 
-/// A search returns the first run of the first rank that it has.
+/// The priority of a run as the result of a search, highest first. A search returns its earliest run of the highest priority.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Failure,
@@ -90,7 +90,7 @@ enum Rank {
     /// The run has the options as given, and warns of a stall.
     Stalled,
     ValidAsGiven,
-    /// The run's warning would be wrong if another run has these operations.
+    /// The run is valid, but warns of missing operations. That warning would be wrong if another run has them.
     LacksOperations,
     ValidVaried,
     /// The run was valid until an assumption did not hold.
@@ -205,7 +205,7 @@ impl Findings {
         self.best.as_ref().filter(|best| best.rank == Rank::Failure).map(|best| best.place)
     }
 
-    /// Whether the run at this place is not needed.
+    /// Whether the search has ended before this position, by a failure or a signal, so that the run there is not needed.
     pub(super) fn is_over_before(&self, place: Place) -> bool {
         self.is_interrupted || self.first_failure().is_some_and(|failure| failure.order() <= place.order())
     }

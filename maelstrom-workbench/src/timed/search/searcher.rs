@@ -41,7 +41,7 @@ const BATCH_SIZES: Range<u64> = 2..64;
 /// The maximum number of branches that are drawn from the same corpus, and made in parallel.
 const MAX_GENERATION: u64 = 32;
 
-/// The part of the short runs' steps that goes to branches, once a `sometimes` property has held.
+/// The percentage of the short runs' step budget that goes to branches instead, once a `sometimes` property has held.
 const BRANCH_PERCENT: u64 = 75;
 
 /// In a test with invariants, only one in this many branches has a recovery, which often takes more steps than the branch itself.
@@ -62,7 +62,7 @@ pub(super) struct Searcher<'s> {
     runs_to_pay: Vec<OnceLock<u64>>,
 }
 
-/// What some runs have taken and found.
+/// The cost of some runs, and the moments in them from which the search may branch.
 #[derive(Default)]
 struct Outcome {
     /// The steps that count towards the allowance of branches.
@@ -175,7 +175,8 @@ impl<'s> Searcher<'s> {
         Some(all)
     }
 
-    /// Makes an ordinary run and the short runs after it. If the search `has_branches`, these get a part of the short runs' steps.
+    /// Makes an ordinary run and the short runs after it. If the search `has_branches`, a part of the short runs' step budget is
+    /// set aside for branches.
     fn make_ordinary(&self, number: u64, has_branches: bool) -> Outcome {
         let seed = self.rounds.seed_of(number);
         let spec = self.spec_of(self.rounds.strategy_of(number), seed);

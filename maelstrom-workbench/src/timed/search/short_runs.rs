@@ -17,11 +17,11 @@ use crate::{
     },
 };
 
-/// What it takes to set up a run and to judge it, and to make one message late, in steps.
+/// The costs, in steps, of setting up and judging a run, and of delaying one message.
 const STEPS_OF_SET_UP: u64 = 100;
 const STEPS_OF_LATE_MESSAGE: u64 = 2;
 
-/// The steps of short runs, for each 100 steps of the run before them.
+/// The step budget of the short runs with late messages, as a percentage of the steps of the ordinary run before them.
 const LATE_MESSAGES_PERCENT: u64 = 100;
 const LATE_MESSAGES_PERCENT_WHEN_EXPLORING: u64 = 300;
 const TIME_SCALES_PERCENT: u64 = 40;
@@ -64,13 +64,13 @@ impl Share {
         of_late.chain(suits(&TIME_SCALES).then_some(of_time_scales)).collect()
     }
 
-    /// Returns the steps that it gets after a run of this cost.
+    /// Returns the step budget that this strategy gets after an ordinary run of this cost.
     pub(super) fn steps_after(self, cost: u64) -> u64 {
         cost.max(self.min_cost).saturating_mul(self.percent) / 100
     }
 }
 
-/// The work for the short runs that follow one run. It is counted in steps, so that each machine makes the same runs.
+/// The budget for the short runs that follow one ordinary run. It is counted in steps, so that each machine makes the same runs.
 pub(super) struct Allowance {
     steps: u64,
     spent: u64,
@@ -92,7 +92,8 @@ impl Allowance {
         self.last_cost = cost;
     }
 
-    /// Returns how many runs it takes to pay for what was spent. That is more than one if a short run needed long control runs.
+    /// Returns how many ordinary runs it takes to earn the steps that were spent. That is more than one if a short run needed
+    /// long control runs.
     pub(super) fn runs_to_pay(&self) -> u64 {
         ((self.spent + self.steps / 2) / self.steps.max(1)).max(1)
     }
@@ -113,8 +114,8 @@ pub(super) fn seed_of(first_seed: u64, number: u64, index: u64) -> u64 {
     hash(format!("{first_seed} {number} {index}").as_bytes()) % 1_000_000_000
 }
 
-/// Makes a wrong short run unknown, unless it is also wrong with the test's whole time, behind its steps or
-/// in front of them. A cluster may need time to start, but gets no more time to recover than the test gives.
+/// Changes the verdict of a failing short run to unknown, unless it also fails when it is padded to the test's whole time limit,
+/// either after its steps or before them. A cluster may need time to start, but gets no more time to recover than the test gives.
 /// Returns whether the run is discounted.
 pub(super) fn discount_if_too_short(
     run: &mut Run,
@@ -165,7 +166,8 @@ pub(super) fn discount_if_too_short(
     Ok(true)
 }
 
-/// Checks only the properties that have failed. An invariant that requests uphold would end the replay while the cluster idles.
+/// Returns the options for a replay of `schedule` that checks only the properties that have failed in `run`. An invariant that
+/// requests uphold would otherwise end the replay while the cluster idles.
 fn replay_of(run: &Run, schedule: &Schedule, short: &ClusterOptions) -> ClusterOptions {
     let failed = run.problems.iter().filter_map(|problem| problem.kind.property());
     let mut config = short.replaying(schedule.clone()).with_journal(false);
@@ -175,7 +177,7 @@ fn replay_of(run: &Run, schedule: &Schedule, short: &ClusterOptions) -> ClusterO
     config
 }
 
-/// Whether it has a problem that more time can't undo, such as a crash or a breach of the protocol.
+/// Whether the run has a problem that more time can't undo, such as a crash or a breach of the protocol.
 fn has_final_problem(run: &Run) -> bool {
     run.problems.iter().any(|problem| !problem.kind.is_of_test() && problem.kind != DiagnosticKind::Silence)
 }

@@ -9,7 +9,7 @@ use crate::harness::{
     record::Run,
 };
 
-/// By the number of the run.
+/// The runs that a search has skipped because their verdict is unknown, by the number of the run.
 #[derive(Debug, Default)]
 pub(super) struct SkippedRuns(BTreeMap<u64, Skipped>);
 
@@ -17,7 +17,8 @@ pub(super) struct SkippedRuns(BTreeMap<u64, Skipped>);
 struct Skipped {
     seed: u64,
     strategy: String,
-    /// The checker that objects, and its cause. The explanations of one reason differ in their counts.
+    /// The checker that could not confirm the run, and the cause. Runs are grouped by this, since explanations of one cause
+    /// differ in their counts.
     reason: (String, Option<Cause>),
     explanation: String,
 }
@@ -34,7 +35,8 @@ impl SkippedRuns {
         self.0.insert(number, Skipped { seed: run.seed, strategy, reason, explanation });
     }
 
-    /// Describes the first run that has the commonest reason. `all` also counts the runs of strategies that were not added.
+    /// Returns a warning that describes the first skipped run with the commonest reason. `all` is the total number of skipped
+    /// runs, including those of strategies that are not recorded here.
     pub(super) fn warning(&self, all: u64, repeat: &dyn Fn(u64, &str) -> String) -> Option<String> {
         let mut reasons: Vec<(&Skipped, usize)> = Vec::new();
         for run in self.0.values() {

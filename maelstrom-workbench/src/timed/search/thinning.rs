@@ -12,11 +12,13 @@ use crate::{
     harness::{schedule::Schedule, tolerance::LoadLimit},
 };
 
-/// The operations are removed in about this many pieces. A failure that needs all of them is no race of a few.
+/// The approximate number of pieces in which operations are removed. A failure that needs every piece is not a race of a few
+/// operations.
 const PIECES: usize = 12;
 const MAX_PASSES: usize = 6;
 
-/// Returns a schedule with all faults and some operations of the `overloaded` one that is within the limit, and still `fails`.
+/// Removes operations from the `overloaded` schedule until it is within the load limit and still `fails`. All faults stay.
+/// Returns `None` if it finds no such schedule.
 pub(super) fn thin_out(
     overloaded: &Schedule,
     limit: LoadLimit,
@@ -39,7 +41,8 @@ pub(super) fn thin_out(
     Some(limit.applied_to(&smallest)).filter(|within| fails(within))
 }
 
-/// Tries the latest operations first.
+/// Returns the schedule without the pieces of its operations that the failure does not need. The latest operations are tried
+/// first.
 fn without_needless_pieces(schedule: &Schedule, fails: &mut dyn FnMut(&Schedule) -> bool) -> Schedule {
     let (faults, mut operations): (Vec<usize>, Vec<usize>) =
         (0..schedule.steps.len()).rev().partition(|step| schedule.steps[*step].is_fault());

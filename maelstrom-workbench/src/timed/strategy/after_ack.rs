@@ -8,17 +8,18 @@ use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const AFTER_ACK: &Named = &Named { name: "after-ack", lack: Test::lack_for_cuts, draw };
 
-/// The number of a victim's last messages to a node of which one arrives again.
+/// The number of the isolated node's most recent messages to a peer from which one is chosen to be delivered again.
 const LAST_WORDS: usize = 10;
 
 /// Cuts off the busiest node after some successes, so that others have to take over from it.
 struct AfterAck {
-    /// The share of the successes that a cut follows.
+    /// The fraction of successful operations after which a node is isolated.
     probability: f64,
     max_cut: Duration,
-    /// A partition, or a hold.
+    /// The fault that isolates the node: a partition, or a hold, which delays its messages.
     kind_of_cut: FaultKind,
-    /// The probability that nodes crash when the cut moves, and whether all do that are not cut off then.
+    /// The probability that the previously isolated node crashes when another is isolated. With `crashes_all`, so do all other
+    /// connected nodes.
     crash_probability: f64,
     crashes_all: bool,
     share_of_writes: f64,
@@ -70,8 +71,8 @@ impl Strategy for AfterAck {
 }
 
 impl AfterAck {
-    /// Gives each node a copy of one of the last messages that it had from the victim. What that undoes, the victim can't
-    /// repair.
+    /// Delivers to each node a copy of one of the last messages that it had from the isolated `victim`. If the copy undoes
+    /// something, the victim can't repair it.
     fn repeat_last_words(&self, victim: usize, controls: &mut Controls<'_>) {
         for node in controls.members() {
             let mut messages = controls.inbox(node);

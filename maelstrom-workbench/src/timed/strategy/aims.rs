@@ -6,7 +6,8 @@ use smol_str::SmolStr;
 
 use crate::harness::nemesis::MessageFault;
 
-/// The last messages of each link and kind. Times count from the beginning of the main phase.
+/// Tracks the last messages of each link and type, so that a fault in a schedule can identify one of them. Times count from the
+/// beginning of the main phase.
 pub(super) struct Aims {
     /// The time at which tracking began. Earlier messages are unknown, so no fault may wait for one of them.
     since: Duration,
@@ -15,9 +16,9 @@ pub(super) struct Aims {
 
 struct Series {
     last_time: Duration,
-    /// The number of messages of that time.
+    /// The number of messages that were sent at `last_time`.
     at_once: u32,
-    /// When a fault begins to wait for those.
+    /// The time at which a fault has to begin waiting to hit one of the messages of `last_time`.
     start: Duration,
 }
 
@@ -26,7 +27,8 @@ impl Aims {
         Self { since, series: BTreeMap::new() }
     }
 
-    /// Notes a message. Returns when its fault begins to wait, and how many messages it passes over, if there is such a time.
+    /// Records a message. Returns the start time and the `skip` count of a fault that would hit it in a replay, or `None` if no
+    /// start time lies before the message.
     pub(super) fn add(&mut self, link: [usize; 2], kind: SmolStr, now: Duration) -> Option<(Duration, u32)> {
         let first = Series { last_time: self.since, at_once: 0, start: self.since };
         let series = self.series.entry((link, kind)).or_insert(first);

@@ -24,7 +24,7 @@ const BURST_FACTOR: f64 = 20.0;
 /// The maximum number of operations in a burst.
 const MAX_BURST: usize = 4;
 
-/// The branches of one run, and the options of its trunk that they replace.
+/// The branches of one run, and the options of the original run (the trunk) that they replace.
 #[derive(Debug)]
 pub struct Branches {
     pub(crate) trunk_rate: f64,

@@ -14,10 +14,10 @@ use crate::{
 /// The maximum rate of a varied run. The program accepts no higher one.
 pub(super) const MAX_RATE: f64 = 1_000_000.0;
 
-/// What a test lacks unless it [has a free load](Test::has_free_load).
+/// The name of the missing requirement for a test that does not [have a free load](Test::has_free_load).
 pub(super) const FREE_LOAD: &str = "a random load";
 
-/// The test that is searched.
+/// The facts that strategies know about the test that is searched.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Test {
@@ -27,7 +27,7 @@ pub(crate) struct Test {
     pub(crate) time_scale: u32,
     pub(crate) nodes: usize,
     pub(crate) has_ordered_links: bool,
-    /// Whether it leaves the number of clients open. Then each node has one.
+    /// Whether the test leaves the number of clients open. By default each node then has one.
     pub(crate) may_add_clients: bool,
     /// Whether a scenario or a schedule gives the times of operations.
     pub(crate) is_scripted: bool,
@@ -61,12 +61,12 @@ impl Test {
         !self.has_ordered_links && !self.tolerance.has_reordering() && self.tolerance.has(FaultKind::Hold)
     }
 
-    /// Whether it has operations whose times a strategy may choose.
+    /// Whether the test has a random load, whose times a strategy may choose.
     pub(super) fn has_free_load(&self) -> bool {
         !self.is_scripted && self.given.rate > 0.0 && !self.given.time_limit.is_zero()
     }
 
-    /// Returns what it lacks for a strategy that cuts nodes off, if anything.
+    /// Returns what the test lacks for a strategy that isolates nodes, if anything.
     pub(super) fn lack_for_cuts(&self) -> Option<&'static str> {
         if !self.has_free_load() {
             Some(FREE_LOAD)
@@ -79,8 +79,9 @@ impl Test {
         }
     }
 
-    /// Returns the conditions for a strategy that reacts. It steers the kinds of faults that [`Controls`](super::Controls)
-    /// cause. A third of its runs also have some of the other faults, at random times, and a third another load.
+    /// Returns the conditions for a strategy that reacts to events. The strategy itself causes the kinds of faults that
+    /// [`Controls`](super::Controls) offer. A third of the runs also have some of the other faults, at random times, and a third
+    /// have a varied load.
     pub(super) fn for_reacting(&self, strategy: &'static Named, random: &mut Stream) -> Conditions {
         let is_controlled = |fault: &Nemesis| {
             matches!(fault.kind, FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Kill)
@@ -101,8 +102,8 @@ impl Test {
         conditions
     }
 
-    /// Returns the conditions for a strategy that causes all faults itself, and picks few operations. At twice the rate it waits
-    /// less for the right one.
+    /// Returns the conditions for a strategy that causes all faults itself, and admits only a few operations. The rate is
+    /// doubled, so that it waits less for a suitable operation.
     pub(super) fn for_picking(&self, strategy: &'static Named) -> Conditions {
         Conditions { rate: (2.0 * self.given.rate).min(MAX_RATE), ..self.under_strategy(strategy) }
     }

@@ -11,7 +11,7 @@ use crate::{
     harness::nemesis::{Fate, FaultKind, Targets},
 };
 
-/// The longest lateness of a message at time scale 1. It is also that of `stragglers`.
+/// The longest delay of a message at time scale 1. The strategy `stragglers` has the same limit.
 pub(super) const MAX_LATENESS: Duration = Duration::from_secs(2);
 
 /// The time from a branch point to the first instant after the step that made the property true.

@@ -8,14 +8,14 @@ use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const LATE_COPIES: &Named = &Named { name: "late-copies", lack, draw };
 
-/// The maximum time between two cuts, and the maximum length of one.
+/// The maximum time between two isolations of a node, and the maximum length of an isolation.
 const MAX_WAIT: Duration = Duration::from_secs(2);
 const MAX_CUT: Duration = Duration::from_secs(6);
 
-/// Cuts off the busiest node now and then. For half of the requests to that node, a stretch of its inbox arrives again, in order.
-/// Single messages rarely do harm: it takes a request together with its replies.
+/// A strategy that isolates the busiest node now and then. After half of the requests to that node, a sequence of its earlier
+/// messages is delivered again, in order. Single messages rarely do harm: it takes a request together with its replies.
 struct LateCopies {
-    /// The number of messages in a stretch.
+    /// The number of consecutive messages that are delivered again.
     length: usize,
 }
 

@@ -56,8 +56,8 @@ use crate::{
 
 /// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
 trait Strategy {
-    /// Returns the conditions of the run. If they have a [steering](Conditions::steering), it is told
-    /// what happens.
+    /// Returns the conditions of the run. If they have a [steering](Conditions::steering), the strategy is told of the run's
+    /// events.
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions;
 
     /// Called with each event of the main phase.
@@ -65,7 +65,7 @@ trait Strategy {
         let _ = (event, controls);
     }
 
-    /// Whether it is asked for the [fate](Self::fate) of each message. That takes time.
+    /// Whether the strategy is asked for the [fate](Self::fate) of each message, which slows a run down.
     fn chooses_fates(&self) -> bool {
         false
     }
@@ -95,7 +95,7 @@ pub struct Steering {
     pub(crate) faults: Vec<Nemesis>,
     /// Whether late messages overtake each other, although none of those faults says so.
     pub(crate) adds_overtaking: bool,
-    /// The lateness of messages for which the run's kills wait, if they wait for any. No message is later.
+    /// The message delay that the run's kills wait for, if they wait for any. No message is delayed for longer.
     pub(crate) awaited_lateness: Option<Duration>,
 }
 
@@ -120,29 +120,30 @@ pub(crate) enum Stimulus<'m> {
     Sync { node: usize, holds_reply: bool },
 }
 
-/// An operation that is due.
+/// An operation that is due, and that a strategy may admit or refuse.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Offer {
     pub(crate) node: usize,
     pub(crate) is_write: bool,
-    /// Whether the run has had an operation that is no write. In a load of a test's own, all count as writes.
+    /// Whether the run has had an operation that is not a write. In a load that a test defines itself, all operations count as
+    /// writes.
     pub(crate) has_reads: bool,
-    /// Whether the workload can do without it.
+    /// Whether the workload allows this operation to be left out.
     pub(crate) is_optional: bool,
 }
 
-/// A strategy by its name.
+/// The name of a strategy, with the functions that check its requirements and create it.
 #[derive(Debug)]
 pub(crate) struct Named {
     pub(crate) name: &'static str,
-    /// Returns what a test lacks for it, if anything.
+    /// Returns what a test lacks to use the strategy, if anything.
     pub(crate) lack: fn(&Test) -> Option<&'static str>,
-    /// Draws its settings for one run.
+    /// Creates the strategy for one run, with random settings.
     draw: fn(&mut Stream) -> Box<dyn Strategy>,
 }
 
 impl Named {
-    /// Whether it makes short runs, which follow the other runs of a search.
+    /// Whether the strategy makes short runs, which follow the ordinary runs of a search.
     pub(crate) fn is_short(&self) -> bool {
         self.makes_messages_late() || self == TIME_SCALES
     }

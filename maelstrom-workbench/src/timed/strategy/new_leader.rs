@@ -21,26 +21,26 @@ const PAUSE: Duration = Duration::from_millis(300);
 /// The time after an arrival in which a message counts as caused by it. A node may have to sync its disk first.
 const REACTION_TIME: Duration = Duration::from_millis(10);
 const MAX_CUT: Duration = Duration::from_secs(8);
-/// The maximum time until the busiest node is cut off, if no node is. A quiet cluster gets no new leader.
+/// The maximum time until the busiest node is isolated, if no node is isolated yet. An undisturbed cluster gets no new leader.
 const MAX_QUIET: Duration = Duration::from_secs(1);
 
-/// Cuts off half of the nodes that answer a message with a broadcast which they have not made for a while, as a new leader
-/// or coordinator does. Either way it cuts off the next node that acknowledges an operation. Only nodes that are cut off get
-/// writes, so that nothing covers up what they leave unfinished.
+/// A strategy that targets new leaders and coordinators: nodes that answer a message with a broadcast which they have not made
+/// for a while. It isolates half of these at once. Either way it isolates the next node that acknowledges an operation. Only
+/// isolated nodes get writes, so that nothing covers up what they leave unfinished.
 #[derive(Default)]
 struct NewLeader {
     /// The last message of each node and kind.
     sent: HashMap<(usize, u64), Sent, FixedState>,
     /// When each node has last heard from another.
     heard: HashMap<usize, Duration, FixedState>,
-    /// Whether there was such a broadcast since the last success.
+    /// Whether a node has made a new leader's broadcast since the last successful operation.
     awaits_success: bool,
 }
 
 struct Sent {
     time: Duration,
     peer: usize,
-    /// Whether it was the first after a pause.
+    /// Whether the message was the first of its type after a pause.
     is_new: bool,
 }
 
@@ -102,7 +102,7 @@ impl Strategy for NewLeader {
 }
 
 impl NewLeader {
-    /// Notes a message. Returns whether it is the second of a new broadcast.
+    /// Records a message. Returns whether it is the second message of a broadcast whose type the node has not sent for a while.
     fn is_new_broadcast(&mut self, node: usize, peer: usize, line: &str, controls: &Controls<'_>) -> bool {
         let time = controls.now();
         let key = (node, hash(message_kind(line).as_bytes()));

@@ -7,7 +7,7 @@ use foldhash::fast::FixedState;
 use super::Controls;
 use crate::base::{journal::message_kind, random::hash};
 
-/// The time without a message of some kind on a link after which the next one is news.
+/// The time without a message of some type on a link after which the next such message counts as non-routine (news).
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// A message between two nodes, when it is sent or when it arrives.
@@ -20,12 +20,12 @@ pub(super) struct ObservedMessage {
     kind: u64,
 }
 
-/// Tells news from routine, either among the messages that are sent, or among those that arrive.
+/// Distinguishes non-routine messages (news) from routine traffic. One instance watches either sent messages or arriving ones.
 #[derive(Default)]
 pub(super) struct News {
-    /// The last time of each link and kind.
+    /// The time of the last message of each link and type.
     last: HashMap<(usize, usize, u64), Duration, FixedState>,
-    /// The news of each node, oldest first.
+    /// The non-routine messages that were seen at each node, oldest first.
     by_node: HashMap<usize, Vec<ObservedMessage>, FixedState>,
 }
 
@@ -34,14 +34,15 @@ impl ObservedMessage {
         Self { time, node, peer, kind: hash(message_kind(line).as_bytes()) }
     }
 
-    /// Whether a node has sent both at once, to different peers.
+    /// Whether both messages belong to one broadcast: one node has sent them at the same time, with the same type, to different
+    /// peers.
     pub(super) fn is_broadcast_with(&self, other: &Self) -> bool {
         (self.time, self.node, self.kind) == (other.time, other.node, other.kind) && self.peer != other.peer
     }
 }
 
 impl News {
-    /// Notes a message. Returns whether it is news.
+    /// Records a message. Returns whether it is non-routine: the first of its link and type after a pause.
     pub(super) fn add(&mut self, message: ObservedMessage, controls: &Controls<'_>) -> bool {
         let previous = self.last.insert((message.node, message.peer, message.kind), message.time);
         let is_news = previous.is_none_or(|previous| message.time > previous + controls.scaled(PAUSE));
@@ -52,7 +53,7 @@ impl News {
         is_news
     }
 
-    /// Returns the earlier times at which this kind was news at the same node.
+    /// Returns the earlier times at which a non-routine message of the same type was seen at the same node.
     pub(super) fn earlier_times(&self, message: &ObservedMessage) -> Vec<Duration> {
         let same = self.at(message.node).filter(|other| other.kind == message.kind);
         same.map(|other| other.time).filter(|time| *time < message.time).collect()

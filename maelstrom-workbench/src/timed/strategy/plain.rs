@@ -5,7 +5,8 @@ use crate::base::random::Stream;
 
 pub(crate) const PLAIN: &Named = &Named { name: "plain", lack: |_| None, draw: |_| Box::new(Plain) };
 
-/// Changes nothing. Users write a test for the bugs that they fear, and other strategies miss some of these.
+/// The strategy that keeps the test's own options. Users write a test for the bugs that they fear, and other strategies miss some
+/// of these.
 struct Plain;
 
 impl Strategy for Plain {

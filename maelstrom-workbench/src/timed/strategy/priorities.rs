@@ -18,18 +18,19 @@ use crate::{
 
 pub(crate) const PRIORITIES: &Named = &Named { name: "priorities", lack: Test::lack_for_cuts, draw };
 
-/// The share of the operations that are made while a stage waits for news. Without a leader, only operations cause any.
+/// The fraction of operations that are admitted while a stage waits for non-routine messages. Without a leader, only operations
+/// cause any.
 const PROBES: f64 = 0.15;
-/// The share of the takeovers that begin with the loss of the node that serves. In the others it is still alive.
+/// The fraction of takeovers that begin by isolating the node that serves requests. In the others it stays connected.
 const SUCCESSIONS: f64 = 0.3;
 
 #[derive(Default)]
 struct Priorities {
-    /// The number of pieces of news, for each node of the minority, among which an exchange has its change point.
+    /// The number of non-routine messages, per node of the minority, from which the change point of an exchange is drawn.
     depth: u64,
-    /// The probability that the node with the highest priority restarts at that point.
+    /// The probability that the node with the highest priority restarts at the change point of an exchange.
     restarts: f64,
-    /// The longest stage. Protocols differ in their timeouts.
+    /// The maximum length of a stage. It varies between runs, since protocols differ in their timeouts.
     max_stage_length: Duration,
     /// The nodes, with the highest priority first.
     ranking: Vec<usize>,
@@ -44,9 +45,9 @@ struct Priorities {
 /// What the next change point waits for.
 #[derive(Clone, Copy, Default)]
 enum Stage {
-    /// A node that is cut off sends news. It gets the highest priority.
+    /// An isolated node sends a non-routine message. That node gets the highest priority.
     Attempt,
-    /// News arrives, after this many other pieces. Its sender or its receiver gets the lowest priority.
+    /// A non-routine message arrives, after this many others. Its sender or its receiver gets the lowest priority.
     Exchange(u64),
     /// A node acknowledges a write, and gets the lowest priority.
     #[default]
@@ -175,7 +176,7 @@ impl Priorities {
         self.begin(Stage::Exchange(skipped), controls);
     }
 
-    /// Cuts off the nodes that now have the lowest priorities, as far as they tolerate it.
+    /// Begins a stage, and isolates the nodes that now have the lowest priorities, as far as they tolerate it.
     fn begin(&mut self, stage: Stage, controls: &mut Controls<'_>) {
         self.stage = stage;
         let max_length = controls.scaled(self.max_stage_length);

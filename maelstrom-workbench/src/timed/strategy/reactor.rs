@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// A strategy that reacts to a run.
+/// The adapter that passes a run's events to a strategy, and the strategy's faults to the run.
 pub(crate) struct Reactor {
     strategy: Box<dyn Strategy>,
     state: State,
@@ -29,7 +29,7 @@ pub(crate) struct Reactor {
     aims: Aims,
 }
 
-/// What a strategy's faults depend on.
+/// The state of the run that a strategy's faults depend on.
 #[derive(Clone, Copy)]
 pub(crate) struct Surroundings<'r> {
     /// The time since the main phase began.
@@ -42,7 +42,7 @@ pub(crate) struct Surroundings<'r> {
     pub(crate) time_scale: u32,
     pub(crate) names: &'r [String],
     pub(crate) roster: &'r Roster,
-    /// The inboxes are missing unless copies may arrive late.
+    /// The messages that nodes have received. They are kept only if copies of them may arrive late.
     pub(crate) inboxes: Option<&'r Inboxes>,
 }
 

@@ -22,7 +22,7 @@ struct Stragglers {
     named: &'static Named,
     /// The share of the messages that are late. A bug needs several late ones, and several that are not.
     share: f64,
-    /// The timeouts of protocols differ, so runs differ in it too.
+    /// The maximum delay of a message. It varies between runs, since protocols differ in their timeouts.
     max_lateness: Duration,
 }
 
@@ -81,7 +81,8 @@ impl Strategy for Stragglers {
     }
 }
 
-/// Adds what the freedoms need besides late messages between nodes.
+/// Adds the conditions that `explore` needs besides late messages between nodes: in some runs a second client at each node, more
+/// latency, and reordered messages of services.
 fn take_freedoms(conditions: &mut Conditions, test: &Test, random: &mut Stream) {
     // More operations at once also make a run longer, and most bugs need none.
     let has_two_clients = test.may_add_clients && random.below(3) == 0;

@@ -7,7 +7,7 @@ use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const TIME_SCALES: &Named = &Named { name: "time-scales", lack, draw: |_| Box::new(TimeScales) };
 
-/// A few of the longest stalls fit into this time.
+/// The maximum length of a run at time scale 1, in milliseconds. A few of the longest stalls fit into it.
 const MAX_LENGTH_MS: u64 = 20_000;
 
 struct TimeScales;

@@ -31,7 +31,8 @@ pub(crate) trait Transcribed {
     fn describe(&self) -> Description;
 }
 
-/// What is kept of a step of a first run. The counts say something about a step that no rerun repeats.
+/// The hash of a step of a first run, with the numbers of messages that it sent and of records that it stored. These numbers help
+/// to describe a step that no rerun repeats.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digest {
     hash: u32,
@@ -43,11 +44,11 @@ pub(crate) struct Digest {
 #[derive(Clone, Debug)]
 pub(crate) struct Description {
     pub(crate) actor: Actor,
-    /// By the journal's clock.
+    /// The time of the step, by the journal's clock.
     pub(crate) time: Duration,
-    /// "n1 handled `vote` from n2"
+    /// What has caused the step, such as "n1 handled `vote` from n2".
     pub(crate) event: String,
-    /// "sent to n2: {…}"
+    /// What the step has done, such as "sent to n2: {…}".
     pub(crate) effects: Vec<String>,
 }
 
@@ -66,7 +67,7 @@ pub(crate) enum Actor {
 pub(crate) struct EngineStep<'s, F> {
     pub(crate) actor: Actor,
     pub(crate) time: Duration,
-    /// Says who handled what.
+    /// Returns a description of who handled what.
     pub(crate) event: F,
     pub(crate) output: &'s Output,
     /// The node's next timer, by a clock that began at `started_at`.

@@ -8,14 +8,15 @@ pub(crate) use self::entry::{Actor, Beginning, Description, Digest, Ending, Engi
 use super::feedback::Feedback;
 use crate::harness::{handler_coverage::HandlerCoverage, record::Run};
 
-/// The number of steps that have a digest of their own, of 8 bytes. Later ones are part of that of the end.
+/// The maximum number of steps that have a digest of their own, of 8 bytes. Later steps are hashed into the digest of the run's
+/// end.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
 
 /// The digests of a run's steps. The last is that of its end.
 #[derive(Clone, Default)]
 pub struct Transcript {
     digests: Arc<Vec<Digest>>,
-    /// Empty unless it is a run of a search.
+    /// The handlers that have run and those that have not. It is empty unless the run belongs to a search.
     pub(crate) handlers: HandlerCoverage,
     pub(crate) feedback: Feedback,
 }
@@ -30,7 +31,7 @@ pub struct Transcriber {
     /// The first step that differs, or else the last one that was asked for.
     found: Option<Box<Finding>>,
     is_stopped: bool,
-    /// Only a run of a search has them. Whoever starts its nodes fills them in.
+    /// The coverage of the handlers, which only a run of a search collects. The code that starts the run's nodes fills it in.
     pub(crate) handlers: Option<HandlerCoverage>,
     pub(crate) feedback: Feedback,
 }
@@ -38,17 +39,18 @@ pub struct Transcriber {
 #[derive(Debug)]
 struct Comparison {
     first: Transcript,
-    /// The index of the step after which the run stops, at the latest. With one, it also stops where it differs.
+    /// The index of the step after which the rerun stops at the latest. If it is set, the rerun also stops at the first
+    /// difference.
     last: Option<usize>,
 }
 
-/// A step of a rerun, in words. The steps before it are those of the first run.
+/// The description of one step of a rerun. All steps before it equal those of the first run.
 #[derive(Clone, Debug)]
 pub struct Finding {
     pub(crate) index: usize,
     pub(crate) digest: Digest,
     pub(crate) description: Description,
-    /// Whether the first run has another step there.
+    /// Whether the first run has a different step at this index.
     pub(crate) differs: bool,
 }
 
@@ -59,18 +61,18 @@ impl Transcript {
 }
 
 impl Transcriber {
-    /// For a run of a search, whose transcript also tells which handlers did not run.
+    /// Creates the transcriber for a run of a search, whose transcript also says which handlers did not run.
     pub fn for_search() -> Self {
         Self { handlers: Some(HandlerCoverage::default()), ..Self::default() }
     }
 
-    /// For a rerun that goes on to its end, even if it differs.
+    /// Creates the transcriber for a rerun that goes on to its end, even if it differs from the `first` run.
     pub fn comparing(first: &Transcript) -> Self {
         let comparison = Comparison { first: first.clone(), last: None };
         Self { comparison: Some(Box::new(comparison)), ..Self::default() }
     }
 
-    /// For a rerun that stops where it differs, or else after the step with this index.
+    /// Creates the transcriber for a rerun that stops at its first difference, or else after the step with the index `last`.
     pub(crate) fn comparing_until(first: &Transcript, last: usize) -> Self {
         let comparison = Comparison { first: first.clone(), last: Some(last) };
         Self { comparison: Some(Box::new(comparison)), ..Self::default() }
@@ -143,7 +145,7 @@ impl Transcriber {
 }
 
 impl Run {
-    /// Adds its end to its transcript. Returns that, and the first step in which a rerun differs.
+    /// Adds the end of the run to its transcript. Returns the transcript, and for a rerun the first step that differs.
     #[doc(hidden)]
     pub fn transcribe_end(&self, transcriber: Transcriber) -> (Transcript, Option<Finding>) {
         let (transcript, found) = transcriber.finish_with_last(self);
@@ -152,7 +154,7 @@ impl Run {
 }
 
 impl Finding {
-    /// Whether the rerun ended there, as the first run did.
+    /// Whether this step is the end of the rerun, and the first run ended at the same index.
     pub fn is_end_of(&self, first: &Transcript) -> bool {
         self.description.is_end() && self.index + 1 == first.digests.len()
     }

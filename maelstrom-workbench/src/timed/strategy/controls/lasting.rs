@@ -7,15 +7,16 @@ use std::time::Duration;
 use super::{Controls, INSTANT, Order};
 use crate::harness::nemesis::{Fault, FaultKind, Nemesis, PartitionKind, isolation, separation};
 
-/// More than the steps of one change take, which are an instant apart.
+/// A safety margin before the latest end of a fault. It exceeds the time for all steps of one change, which are a nanosecond
+/// apart.
 const MARGIN: Duration = Duration::from_micros(1);
 
-/// The faults that a strategy wants, and those that the run has.
+/// The overlapping faults that a strategy wants to be active, and those that are active in the run.
 #[derive(Default)]
 pub(super) struct Lasting {
     wanted: Vec<Window>,
     active: Vec<Window>,
-    /// The time of the last step. What an end releases has to arrive before the next one.
+    /// The time of the last step. The messages that the end of a fault releases have to arrive before the next step.
     last_step: Option<Duration>,
 }
 
@@ -26,7 +27,8 @@ struct Window {
 }
 
 impl Lasting {
-    /// Returns a step that brings the run closer to what is wanted, unless it is there.
+    /// Returns the next beginning or end of a fault that brings the active faults closer to the wanted ones, if one is needed
+    /// now.
     pub(super) fn next_step(&mut self, now: Duration) -> Option<Fault> {
         if self.last_step.replace(now) == Some(now) {
             return None;
@@ -53,7 +55,7 @@ impl Lasting {
         self.wanted.iter().any(|window| window.fault.kind() == kind)
     }
 
-    /// Whether an active hold keeps back the messages of this link.
+    /// Whether an active fault holds back the messages of this link.
     pub(super) fn holds(&self, [sender, receiver]: [usize; 2]) -> bool {
         self.active.iter().any(|window| match &window.fault {
             Fault::StartHold { held } => {
@@ -64,10 +66,10 @@ impl Lasting {
     }
 }
 
-/// Each fault lasts until [`heal`](Self::heal), but no longer than its `length`, or than the nodes tolerate. What they do not tolerate
-/// at all is left out, and then the result is `false`.
+/// Methods for faults that may overlap. Each fault lasts until [`heal`](Self::heal), but no longer than its `length`, or than the
+/// nodes tolerate. A fault that they do not tolerate at all is left out, and the method then returns `false`.
 impl Controls<'_> {
-    /// Ends all these faults.
+    /// Ends all overlapping faults.
     pub(crate) fn heal(&mut self) {
         self.state.lasting.wanted.clear();
         self.order(INSTANT, Order::Adjust);
@@ -96,7 +98,8 @@ impl Controls<'_> {
         self.allowed(kind, node).is_some()
     }
 
-    /// Takes a node away from the others: by a partition, a hold, a pause or a kill.
+    /// Isolates a node from the others by a fault of this kind: a partition, a hold, a pause or a kill. Returns whether that is
+    /// allowed.
     pub(crate) fn take_away(&mut self, node: usize, kind: FaultKind, length: Duration) -> bool {
         let Some(allowed) = self.allowed(kind, node) else { return false };
         let nodes = self.run.roster.len();
@@ -118,7 +121,8 @@ impl Controls<'_> {
         self.want(fault, &allowed, length)
     }
 
-    /// Separates nodes from the others, by a partition or a hold. They reach each other.
+    /// Separates a group of nodes from the others, by a partition or by holding messages back. The nodes of the group still reach
+    /// each other.
     pub(crate) fn separate(&mut self, nodes: &[usize], kind: FaultKind, length: Duration) -> bool {
         let allowed = self.allowed(kind, nodes[0]).filter(|allowed| allowed.aimed_at().is_none());
         let Some(allowed) = allowed else { return false };

@@ -21,45 +21,46 @@ use crate::{
     },
 };
 
-/// A fault follows its reason by this much. At the same instant, a replay of the schedule could order them differently.
+/// The delay between an event and the fault that reacts to it. At the same instant, a replay of the schedule could order them
+/// differently.
 const INSTANT: Duration = Duration::from_nanos(1);
-/// How long a killed node is down: its peers are not to notice.
+/// How long a crashed node is down. It is so short that its peers don't notice.
 pub(super) const DOWNTIME: Duration = Duration::from_millis(1);
-/// The number of last messages, per node, that tell which node is the busiest.
+/// The number of recent messages, per node, that are counted to find the busiest node.
 const RECENT_MESSAGES: usize = 4;
 
 /// The faults that a strategy has caused and planned.
 pub(super) struct State {
     pub(super) tolerance: Tolerance,
     pub(super) random: Stream,
-    /// By their times, and then in the order in which they were given.
+    /// The planned actions, by their times, and then in the order in which they were planned.
     orders: BTreeMap<(Duration, u64), Order>,
     order_count: u64,
     /// The time of the last step of the main phase.
     end: Duration,
     cut: Option<Cut>,
     lasting: Lasting,
-    /// Nodes that each cut isolates as well.
+    /// The nodes that are isolated along with each node that is cut off, so that only a bare majority is left.
     bystanders: Vec<usize>,
     /// The senders of the last messages between nodes.
     senders: VecDeque<usize>,
     /// The time of the last kill.
     killed_at: Option<Duration>,
-    /// See [`Steering`](super::Steering).
+    /// The message delay for which kills wait, if they wait for any: see [`Steering`](super::Steering).
     pub(super) awaited_lateness: Option<Duration>,
 }
 
 /// A node that is isolated from all others.
 struct Cut {
     node: usize,
-    /// That node, and the bystanders that are isolated with it.
+    /// The node that is cut off, and the bystanders that are isolated with it.
     isolated: Vec<usize>,
-    /// A partition, or a hold.
+    /// The fault that isolates the nodes: a partition, or a hold, which delays their messages.
     kind: FaultKind,
     until: Duration,
 }
 
-/// Something that is to happen later.
+/// An action that a strategy has planned for a later time.
 pub(super) enum Order {
     Alarm,
     Fault(Fault),
@@ -105,7 +106,7 @@ impl State {
     }
 }
 
-/// The means of a strategy. What the nodes do not tolerate is left out or cut short.
+/// The interface through which a strategy acts on a run. Faults that the nodes do not tolerate are left out or cut short.
 pub(crate) struct Controls<'c> {
     state: &'c mut State,
     run: Surroundings<'c>,
@@ -148,7 +149,7 @@ impl<'c> Controls<'c> {
         self.state.cut.as_ref().is_some_and(|cut| cut.isolated.contains(&node))
     }
 
-    /// Returns the node that has sent most of the last messages while it was not cut off. If there is a leader, it is that.
+    /// Returns the node that has sent most of the recent messages while it was not cut off. That is the leader, if there is one.
     pub(super) fn busiest(&mut self) -> usize {
         let mut counts = vec![0_usize; self.run.roster.len()];
         for sender in &self.state.senders {
@@ -176,8 +177,8 @@ impl<'c> Controls<'c> {
         2 * (self.run.latency.mean + self.run.latency.hop)
     }
 
-    /// Lets each further cut isolate other nodes too, always the same ones, so that a bare majority is left. Then every node
-    /// of it counts, and a large cluster has as few ways out as one of three.
+    /// Chooses a fixed set of nodes that every later cut isolates too, so that only a bare majority stays connected. Then every
+    /// node of that majority is needed, and a large cluster has as little slack as one of three nodes.
     pub(super) fn leave_bare_majority(&mut self) {
         let mut nodes = self.members();
         self.state.random.shuffle(&mut nodes);
@@ -186,9 +187,9 @@ impl<'c> Controls<'c> {
         self.state.bystanders = nodes;
     }
 
-    /// Isolates a node from all others for a random time of less than `max_length`, also from the messages in flight. That
-    /// ends the previous cut. It is a partition or a hold, and the latter if the nodes tolerate no
-    /// partitions. Returns whether the node was newly cut off.
+    /// Isolates a node from all others for a random time of less than `max_length`, also from the messages in flight, and ends
+    /// the previous isolation. `kind` is a partition or a hold; a hold is used if the nodes tolerate no partitions. Returns
+    /// whether the node was newly cut off.
     pub(super) fn cut(&mut self, node: usize, max_length: Duration, kind: FaultKind) -> bool {
         let Surroundings { now, roster, .. } = self.run;
         let allowed = |kind| self.state.tolerance.at(kind, node, roster).copied();
@@ -252,8 +253,8 @@ impl<'c> Controls<'c> {
         fault.target_count(roster.members().filter(|node| roster.has_role(*node, fault.aimed_at())).count())
     }
 
-    /// Returns the messages from other nodes of which a node may get a copy now, oldest first: their places in its inbox, and
-    /// their senders.
+    /// Returns the messages from other nodes that may be delivered to a node again now, oldest first, as pairs of an index in its
+    /// inbox and a sender.
     pub(super) fn inbox(&self, node: usize) -> Vec<(usize, usize)> {
         let Surroundings { now, start, roster, inboxes, .. } = self.run;
         let (Some(inboxes), Some(max_age)) = (inboxes, self.state.tolerance.max_age_of_copies(node, roster))
@@ -267,7 +268,7 @@ impl<'c> Controls<'c> {
         usable.map(|(place, message)| (place, message.src.0)).collect()
     }
 
-    /// Delivers again what has reached a node at a time.
+    /// Delivers a copy of the message that a node received from another node at this time.
     pub(super) fn copy_arrival(&mut self, node: usize, time: Duration) {
         let Some(inboxes) = self.run.inboxes else { return };
         let at = self.run.start + time;
@@ -281,7 +282,7 @@ impl<'c> Controls<'c> {
         }
     }
 
-    /// Delivers the message at a place of a node's [inbox](Self::inbox) again, after a wait, and also through a cut.
+    /// Delivers a copy of the message at this index of a node's [inbox](Self::inbox) after a wait, even if the node is cut off.
     pub(super) fn copy(&mut self, node: usize, place: usize, wait: Duration) {
         let Surroundings { now, start, names, roster, inboxes, .. } = self.run;
         let Some(inboxes) = inboxes else { return };
@@ -301,8 +302,9 @@ impl<'c> Controls<'c> {
         self.order(wait, Order::Fault(Fault::Message(fault)));
     }
 
-    /// Returns a fate that makes a message late by a random time of less than `max_lateness`, and within the main phase. If kills wait
-    /// for a lateness, that takes the place of `max_lateness`. Other messages overtake it only if the nodes tolerate that.
+    /// Returns a fate that delays a message by a random time of less than `max_lateness`, and within the main phase. If kills
+    /// wait for a certain delay, that replaces `max_lateness`. Other messages overtake the delayed one only if the nodes tolerate
+    /// that.
     pub(super) fn make_late(&mut self, link: [usize; 2], max_lateness: Duration) -> Option<Fate> {
         let Surroundings { now, all_up_since, roster, .. } = self.run;
         let tolerance = &self.state.tolerance;
@@ -334,7 +336,7 @@ impl<'c> Controls<'c> {
         }
     }
 
-    /// Returns the fault of an order that is due.
+    /// Performs a planned action that is due, and returns the fault step that it causes, if any.
     pub(super) fn carry_out(&mut self, order: Order) -> Option<Fault> {
         let now = self.run.now;
 
@@ -349,7 +351,7 @@ impl<'c> Controls<'c> {
         }
     }
 
-    /// Orders that would come after the main phase are left out.
+    /// Plans an action for after `wait`, unless that is after the end of the main phase.
     fn order(&mut self, wait: Duration, order: Order) {
         let time = self.run.now + wait;
 

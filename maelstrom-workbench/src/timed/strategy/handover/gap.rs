@@ -6,13 +6,13 @@ use std::time::Duration;
 use super::super::{Controls, Offer};
 use crate::harness::nemesis::FaultKind;
 
-/// How far the gap is.
+/// The progress of creating a gap in a leader's log: a write whose messages are lost, followed by an operation that succeeds.
 #[derive(Clone, Copy)]
 pub(super) enum Gap {
     AwaitsWrite,
-    /// What the leader sends from this time on gets through again.
+    /// The write has begun. What the leader sends from this time on gets through again, so the next operation may begin then.
     AwaitsNext(Duration),
-    /// The reply to the second operation is under way.
+    /// The second operation has begun, which completes the gap.
     Made,
 }
 

@@ -38,16 +38,16 @@ use crate::{
     harness::nemesis::{FaultKind, Targets},
 };
 
-/// No cut lasts longer, even if no handover ends it.
+/// The maximum time for which a node is isolated, even if no leader change ends the isolation.
 const MAX_CUT: Duration = Duration::from_secs(20);
-/// How long a complete turn waits for a held victim to try again.
+/// How long a completed turn waits for the isolated node, whose messages are held back, to send them again.
 const MAX_RETRY: Duration = Duration::from_millis(700);
-/// What arrives this soon after a handover was held before it.
+/// The time after a leader change within which an arriving message counts as one that was held back before the change.
 const RELEASE: Duration = Duration::from_micros(1);
 
 struct Handover {
     style: Style,
-    /// The longest turn. Protocols differ in their timeouts.
+    /// The maximum time between two leader changes. It varies between runs, since protocols differ in their timeouts.
     max_turn_length: Duration,
     sent: News,
     arrived: News,
@@ -60,9 +60,9 @@ struct Handover {
     away: Vec<usize>,
     /// The nodes that have had an operation.
     called: BTreeSet<usize>,
-    /// When each node has last returned.
+    /// The time at which each node's last isolation ended.
     last_away: BTreeMap<usize, Duration>,
-    /// The amount of news in a change, as far as this run has shown it.
+    /// A running estimate of the number of non-routine messages (news) that a leader change takes.
     span: u32,
     turn: Turn,
 }
@@ -167,7 +167,8 @@ impl Handover {
         }
     }
 
-    /// Gives a node the news again that it got after it had sent the same kind of message at some earlier time.
+    /// Delivers copies of old replies to the sender of `message`: the non-routine messages that it received just after it had
+    /// sent the same type of message at some earlier time.
     fn repeat_replies(&self, message: &ObservedMessage, controls: &mut Controls<'_>) {
         let times = self.sent.earlier_times(message);
         if times.is_empty() {
@@ -231,7 +232,8 @@ impl Handover {
         is_admitted
     }
 
-    /// Gives a node all news of this turn again, so that it may fall back to an earlier state.
+    /// Delivers copies of all non-routine messages that a node has received in this turn, so that it may fall back to an earlier
+    /// state.
     fn repeat_news(&self, node: usize, controls: &mut Controls<'_>) {
         for news in self.arrived.at(node).filter(|news| news.time > self.turn.start) {
             controls.copy_arrival(node, news.time);
@@ -271,7 +273,7 @@ impl Handover {
         self.begin(turn, controls);
     }
 
-    /// Returns the nodes of the majority, with the next victim first.
+    /// Returns the nodes of the connected majority, beginning with the one to isolate next.
     fn rank_majority(&mut self, controls: &mut Controls<'_>) -> Vec<usize> {
         let leader = self.leader.take().unwrap_or_else(|| controls.busiest());
         self.last_away.extend(self.away.iter().map(|node| (*node, controls.now())));
@@ -290,7 +292,7 @@ impl Handover {
         majority
     }
 
-    /// Draws the nodes that are away together with a victim, so that a bare majority is left.
+    /// Draws the nodes that are isolated together with the `victim`, so that only a bare majority is left.
     fn draw_bystanders(&mut self, victim: Option<usize>, controls: &mut Controls<'_>) {
         self.away = controls.members();
         let count = Targets::Minority.count(self.away.len()).saturating_sub(1);
@@ -300,7 +302,7 @@ impl Handover {
         self.away.truncate(count);
     }
 
-    /// Takes the victim and the bystanders away, as far as the nodes tolerate it.
+    /// Isolates the `victim` and the bystanders, as far as the nodes tolerate it.
     fn cut(&mut self, victim: Option<usize>, controls: &mut Controls<'_>) {
         let wanted = controls.random().one_of(self.style.cuts);
         let kinds = [wanted, FaultKind::Partition, FaultKind::Hold];

@@ -15,7 +15,7 @@ pub(crate) const LOST_MESSAGE: &Named =
 pub(crate) const RIVALS: &Named = &Named { name: "rivals", lack: Test::lack_for_cuts, draw: rivals };
 pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cuts, draw: mixed };
 
-/// A node misses one step of a change, and takes part in the next.
+/// Draws the strategy `lost-message`, in which a node misses one message of a leader change, and takes part in the next step.
 fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         disruption: Some(LinkDisruption::Drop),
@@ -25,7 +25,8 @@ fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
-/// A returner that has campaigned on its own meets a leader that is still alive.
+/// Draws the strategy `rivals`, in which a node that has campaigned while it was isolated returns to a leader that is still
+/// alive.
 fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         victims: Victims::InRotation,
@@ -36,7 +37,7 @@ fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
-/// For the bugs that fit no theme.
+/// Draws the strategy `mixed`, which combines the settings at random, for bugs that no specialised strategy targets.
 fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
     let of = random.one_of(&[Party::Victim, Party::Witness, Party::Returner]);
     let restart = Restart { of, interrupts: random.coin() };

@@ -19,42 +19,43 @@ pub(crate) const LONE_WRITES: &Named =
 pub(crate) const GAPS: &Named = &Named { name: "gaps", lack: lack_for_gaps, draw: gaps };
 pub(crate) const AMNESIA: &Named = &Named { name: "amnesia", lack: lack_for_kills, draw: amnesia };
 
-/// The settings of a run.
+/// The settings of a strategy that forces leader changes (handovers), for one run.
 #[expect(clippy::struct_excessive_bools, reason = "`mixed` draws each of them by itself")]
 pub(super) struct Style {
     pub(super) strategy: &'static Named,
-    /// The faults that take a victim away. Each handover draws one.
+    /// The kinds of faults that may isolate a node. Each leader change draws one.
     pub(super) cuts: &'static [FaultKind],
     pub(super) victims: Victims,
-    /// The probability that a handover has no victim.
+    /// The probability that a handover only lets the isolated node return, and isolates no other.
     pub(super) reunions: f64,
-    /// The probability that the turn after a complete one is interrupted.
+    /// The probability that a turn is interrupted during its leader change, if the previous turn was not.
     pub(super) interruptions: f64,
-    /// The probability that a complete turn ends with a write.
+    /// The probability that a turn which is not interrupted ends with a write.
     pub(super) writes: f64,
-    /// The number of writes that a victim gets.
+    /// The number of writes that are sent to the isolated node.
     pub(super) lone_writes: u32,
-    /// Whether the nodes that stay get reads and writes in any order.
+    /// Whether the connected nodes get reads and writes in any order, rather than reads first.
     pub(super) is_eager: bool,
     pub(super) restart: Option<Restart>,
-    /// What happens to one piece of news in a turn.
+    /// The link fault that hits one non-routine message in each turn, if any.
     pub(super) disruption: Option<LinkDisruption>,
-    /// Whether news arrives again: at once, when its receiver repeats what it had sent before, and at the end of the turn.
+    /// Whether non-routine messages are duplicated: at once, when their receiver repeats what it had sent before, and at the end
+    /// of the turn.
     pub(super) copies: bool,
     /// Whether half of the complete turns end with a [gap](super::gap).
     pub(super) leaves_gaps: bool,
-    /// Whether the nodes that are away reach each other.
+    /// Whether the isolated nodes can reach each other.
     pub(super) has_minority: bool,
-    /// The probability that other nodes are away with the next victim.
+    /// The probability that a handover draws new bystanders, which are isolated together with its victim.
     pub(super) shifts: f64,
 }
 
-/// How a handover chooses its victim among the majority.
+/// How a handover chooses the node to isolate from the connected majority.
 #[derive(Clone, Copy)]
 pub(super) enum Victims {
     /// The leader with this probability, and otherwise another node.
     Leaders(f64),
-    /// The node that has stayed longest.
+    /// The node that has been connected for the longest time.
     InRotation,
 }
 
@@ -62,17 +63,18 @@ pub(super) enum Victims {
 #[derive(Clone, Copy)]
 pub(super) struct Restart {
     pub(super) of: Party,
-    /// Whether it follows the interrupted turns, or the others. Nodes need time to recover, so it can't follow all.
+    /// Whether the restart follows the interrupted turns, or the completed ones. Nodes need time to recover, so it can't follow
+    /// every turn.
     pub(super) interrupts: bool,
 }
 
-/// A node, by its part in a handover.
+/// The role of a node in a leader change.
 #[derive(Clone, Copy)]
 pub(super) enum Party {
     Victim,
-    /// A node that stays. It is all that the two majorities have in common.
+    /// A node that stays connected. It is the only node that the majorities before and after the change have in common.
     Witness,
-    /// The previous victim.
+    /// The previously isolated node, which is connected again.
     Returner,
 }
 
@@ -85,7 +87,7 @@ pub(super) enum LinkDisruption {
 }
 
 impl Style {
-    /// Cuts off one leader after the other, and does nothing else.
+    /// Returns the base settings, which isolate one leader after the other, and do nothing else.
     pub(super) fn basic(strategy: &'static Named, random: &mut Stream) -> Self {
         Self {
             strategy,
@@ -122,7 +124,7 @@ fn lack_for_kills(test: &Test) -> Option<&'static str> {
     test.lack_for_cuts().or((!test.tolerance.has(Kill)).then_some("nodes that survive kills"))
 }
 
-/// What was meant for one attempt arrives during a later one.
+/// Draws the strategy `late-message`, in which messages for one attempt of a protocol arrive during a later attempt.
 fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         cuts: random.one_of(&[&[Hold][..], &[Hold], &[Hold, Partition]]),
@@ -139,7 +141,8 @@ fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
-/// Leaders have writes that nobody else has, and few others cover these up. The restart ends the retries of a returner.
+/// Draws the strategy `lone-writes`, in which isolated leaders get writes that no other node has, and few later writes cover
+/// these up. A returning leader is restarted, which ends its retries.
 fn lone_writes(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style {
         cuts: random.one_of(&[&[Partition][..], &[Hold]]),
@@ -152,13 +155,14 @@ fn lone_writes(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
-/// A leader has finished a later operation before an earlier one. It leads again after others have filled the gap.
+/// Draws the strategy `gaps`, in which a leader finishes a later operation before an earlier one, and leads again after other
+/// nodes have filled the gap.
 fn gaps(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style { interruptions: 0.0, leaves_gaps: true, ..Style::basic(GAPS, random) };
     style.into_strategy(random)
 }
 
-/// A node restarts when it alone knows something.
+/// Draws the strategy `amnesia`, which restarts a node at a moment when it is the only one that knows something.
 fn amnesia(random: &mut Stream) -> Box<dyn Strategy> {
     let (of, interrupts, cuts): (_, _, &[_]) = match random.below(8) {
         0..=3 => (Party::Witness, true, &[Partition]),

@@ -8,38 +8,40 @@ use super::{
     style::Style,
 };
 
-/// The share of the reads that are made while no node is known to serve them.
+/// The fraction of reads that are admitted while no node is known to serve them.
 const PROBES: f64 = 0.15;
-/// The number of results after which a turn can't be interrupted any more: the change is over.
+/// The number of client results after which the leader change counts as over, so that the turn can't be interrupted any more.
 const SETTLED: u32 = 2;
-/// The number of operations in a row that the leader's clients put off. They may have no others.
+/// The maximum number of consecutive times that the leader's clients postpone an operation of the wrong kind. They may have no
+/// others.
 const MAX_PUT_OFF: u32 = 4;
 
-/// A complete turn has some reads, which show what earlier faults have broken before anything covers it up, and may end with a
-/// write. An interrupted one ends at a piece of news, in the middle of the change.
+/// The time between two leader changes. A complete turn has some reads, which show what earlier faults have broken before
+/// anything covers it up, and may end with a write. An interrupted turn ends at a non-routine message, in the middle of the
+/// change.
 #[derive(Default)]
 pub(super) struct Turn {
     pub(super) start: Duration,
-    /// When it ends even if nothing happens.
+    /// The time at which the turn ends even if nothing happens.
     pub(super) deadline: Duration,
-    /// The number of pieces of news that have arrived, and of results that clients have got.
+    /// The number of non-routine messages that have arrived, and the number of results that clients have received.
     pub(super) news: u32,
     pub(super) results: u32,
-    /// The news that passes before the interruption, and before the link disruption.
+    /// The number of non-routine messages that pass before the turn is interrupted, and the number before the link fault.
     interruption: Option<u32>,
     disruption: Option<u32>,
     reads: u32,
     awaits_write: bool,
     lone_writes: u32,
     put_off: u32,
-    /// Whether it is complete, and lasts until the victim tries again.
+    /// Whether the turn is complete, and only waits for the isolated node to send its messages again.
     pub(super) awaits_retry: bool,
-    /// If it is complete, and lasts until its leader has a gap.
+    /// The gap that is being created in the leader's log, if the turn is complete and only waits for that.
     pub(super) gap: Option<Gap>,
 }
 
 impl Turn {
-    /// Draws the turn after this one. `span` is the amount of news that a change has.
+    /// Draws the turn after this one. `span` is the estimated number of non-routine messages in a leader change.
     pub(super) fn next(&self, style: &Style, span: u32, controls: &mut Controls<'_>) -> Self {
         // Complete turns make the progress that an interruption can then spoil.
         let odds = if self.is_interrupted() { style.interruptions / 3.0 } else { style.interruptions };
@@ -69,7 +71,7 @@ impl Turn {
         }
     }
 
-    /// The first turn is complete, and has nothing to read.
+    /// Returns the first turn, which is not interrupted and has no reads, since nothing has been written yet.
     pub(super) fn first() -> Self {
         Self { awaits_write: true, ..Self::default() }
     }
@@ -78,12 +80,12 @@ impl Turn {
         self.interruption.is_some()
     }
 
-    /// Returns whether the news that is being sent has the link disruption.
+    /// Returns whether the link fault hits the non-routine message that is being sent. That happens at most once in a turn.
     pub(super) fn take_disruption(&mut self) -> bool {
         self.disruption.take_if(|step| *step <= self.news).is_some()
     }
 
-    /// Counts news that has arrived. Returns whether that interrupts the turn.
+    /// Counts a non-routine message that has arrived. Returns whether that interrupts the turn.
     pub(super) fn add_news(&mut self) -> bool {
         self.news += 1;
         self.interruption.is_some_and(|step| self.news > step)
@@ -136,7 +138,7 @@ impl Turn {
         fits
     }
 
-    /// Whether an operation of the wrong kind has to do, since the clients seem to have no other.
+    /// Whether to admit an operation of the wrong kind, since half of the turn is over and the clients seem to have no other.
     fn is_starved(&self, offer: Offer, controls: &mut Controls<'_>) -> bool {
         let half_time = self.start + self.deadline.saturating_sub(self.start) / 2;
         !offer.is_optional && controls.now() > half_time && controls.chance(PROBES)

@@ -61,7 +61,7 @@ macro_rules! operations {
             /// The [names](Request::NAME) of all requests.
             pub const NAMES: &[&str] = &[$($name),*];
 
-            /// Returns `None` for a message of another type.
+            /// Parses an operator's request. Returns `None` for a message of another type.
             pub fn read(payload: &RawPayload<'_>) -> Result<Option<Self>> {
                 Ok(match payload.kind().strip_prefix(PREFIX) {
                     $(Some($name) => Some(Self::$request(fields_of(payload)?)),)*

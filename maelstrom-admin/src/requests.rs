@@ -20,7 +20,7 @@ impl GetStatus {
 /// Asks the first founder by name to create a cluster.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Bootstrap {
-    /// Every member stores them.
+    /// The options of the new cluster. Every member stores them.
     #[serde(rename = "charter")]
     pub options: BootstrapOptions,
 }
@@ -28,7 +28,7 @@ pub struct Bootstrap {
 /// An operator's options for a new cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct BootstrapOptions {
-    /// Greater for a later cluster. Hosts compare it.
+    /// A number that is greater for a later cluster. Hosts compare it to order clusters.
     pub generation: u64,
     /// The generation of the first cluster in its line of descent. A restoration continues the line of its backup, unless it is for
     /// another service. `None` if the backup does not say.
@@ -45,7 +45,7 @@ impl BootstrapOptions {
     }
 }
 
-/// Asks the leader for the voters. Any member passes this on, and the two changes too.
+/// Asks the leader for the voters. Any member forwards this request to the leader, as it does `AddMember` and `RemoveMember`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ListMembers {}
 
@@ -59,7 +59,7 @@ pub struct AddMember {
 /// Removes a member, and waits until that is committed.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RemoveMember {
-    /// No disk of this name joins again until it is added.
+    /// The member to remove. No node with this name can join, even with a new disk, until it is added again.
     pub node: NodeId,
 }
 
@@ -70,7 +70,7 @@ pub struct Membership {
     pub leader: NodeId,
     /// The leader's term.
     pub term: u64,
-    /// Members that are still copying the data are not among them.
+    /// The names of the voters. Members that are still copying the data are not among them.
     pub voters: BTreeSet<String>,
 }
 
@@ -82,7 +82,7 @@ pub struct BeginBackup {}
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BeginLocalBackup {}
 
-/// A copy that waits at a member.
+/// A copy of the data that a member has made for a backup, and keeps for reading.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BegunBackup {
     /// The id of the copy.
@@ -94,7 +94,7 @@ pub struct BegunBackup {
     /// The cluster's [origin](BootstrapOptions::known_origin).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<u64>,
-    /// Only a local backup has one.
+    /// How far the member's data goes. Only a local backup has this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extent: Option<Extent>,
 }
@@ -119,7 +119,7 @@ pub struct GetLastEntry {}
 /// The end of a member's log.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct LastEntry {
-    /// `None` if it has never had an entry.
+    /// The id of the last entry. `None` if the log has never had an entry.
     pub at: Option<LogId>,
 }
 
@@ -128,7 +128,7 @@ pub struct LastEntry {
 pub struct ReadBackup {
     /// The id of the copy.
     pub backup: u64,
-    /// Chunks count from 0.
+    /// The number of the chunk, counted from 0.
     pub number: u64,
 }
 
@@ -142,7 +142,7 @@ pub struct Records {
 /// Asks the leader of a restored cluster to commit the next chunk.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct LoadBackup {
-    /// A repeated chunk has no effect.
+    /// The chunk to commit. A repeated chunk has no effect.
     pub chunk: BackupChunk,
 }
 
@@ -151,11 +151,11 @@ pub struct LoadBackup {
 pub struct BackupChunk {
     /// The checksum of the whole backup.
     pub backup: String,
-    /// Chunks count from 0.
+    /// The number of the chunk, counted from 0.
     pub number: u64,
     /// A batch of storage records.
     pub records: OwnedJson,
-    /// The service starts after the last chunk.
+    /// Whether this is the last chunk, after which the service starts.
     pub is_last: bool,
 }
 

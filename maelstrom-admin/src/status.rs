@@ -35,7 +35,7 @@ pub struct Status {
     pub members: BTreeMap<NodeId, Seat>,
     /// What it waits for, while it does not trust its disk.
     pub recovery: Option<Recovery>,
-    /// How long it now waits for a silent leader. Slowness raises this from [`ELECTION_TIMEOUT_MS`].
+    /// The member's current election timeout. Slowness raises it from [`ELECTION_TIMEOUT_MS`].
     pub election_timeout_ms: u64,
     /// The cluster's [origin](crate::BootstrapOptions::origin).
     pub origin: Option<u64>,
@@ -128,7 +128,7 @@ pub struct Seat {
 pub struct Recovery {
     /// The members that it has to hear from. If there are none, it only has to catch up.
     pub awaited: Vec<NodeId>,
-    /// When it will go on without those members. `None` if it can't.
+    /// The time until the member goes on without the awaited members. `None` if it can't go on without them.
     pub remaining_ms: Option<u64>,
     /// Whether the disk is known to lack entries that this member has acknowledged.
     pub is_disk_old: bool,

@@ -7,14 +7,15 @@ use std::fmt::{self, Display};
 
 use maelstrom::Error;
 
-/// The refusal of a peer that is too old. Its text has the evidence and the advice, and no subject.
+/// The error for a peer whose release is too old. Its text has the evidence and the advice, and leaves out the subject of the
+/// sentence.
 #[derive(Clone, Debug)]
 pub struct TooOld {
     evidence: String,
 }
 
 impl TooOld {
-    /// Takes what is missing from the peer's message.
+    /// Creates the error. `evidence` says what is missing from the peer's message.
     pub fn new(evidence: impl Display) -> Self {
         Self { evidence: evidence.to_string() }
     }

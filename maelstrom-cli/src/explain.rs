@@ -45,7 +45,7 @@ pub(super) struct Explain {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Target {
     Index(usize),
-    /// The last one that began until this time, in ns.
+    /// The last operation that had begun by this time, in ns.
     Time(u64),
 }
 

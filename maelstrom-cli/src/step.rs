@@ -18,7 +18,7 @@ use crate::{
     test::lock_step,
 };
 
-/// Each has up to eight processes.
+/// The maximum number of nodes. Each has up to eight processes.
 const MAX_NODES: usize = 100;
 
 /// Arguments of `step`.

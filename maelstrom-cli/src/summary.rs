@@ -201,7 +201,7 @@ fn verdict(outcome: &Outcome) -> String {
     }
 }
 
-/// `98 % of 50 operations: ok 49, failed 0, indeterminate 1`.
+/// Summarises the outcomes of a history, as `98 % of 50 operations: ok 49, failed 0, indeterminate 1`.
 pub(super) fn availability(history: &History) -> String {
     let counts @ OutcomeCounts { ok, failed, indeterminate, open } = OutcomeCounts::of(history);
     let operations = counts.total();
@@ -236,7 +236,7 @@ pub(super) fn at<'v>(value: &'v Value, names: &[&str]) -> Option<&'v Value> {
     names.iter().try_fold(value, |value, name| value.get(name))
 }
 
-/// `1 node`, `5 nodes`.
+/// Formats a count with its noun: `1 node`, `5 nodes`.
 pub(super) fn count(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
@@ -245,7 +245,7 @@ pub(super) fn count(count: usize, noun: &str) -> String {
 pub(super) struct Lines(pub(super) String);
 
 impl Lines {
-    /// Adds sentences.
+    /// Adds a labelled row of prose.
     pub(super) fn row(&mut self, label: &str, text: &str) {
         let style = Style::of_stdout();
         self.add(label, text.lines().map(|line| style.prose(&printable(line))));

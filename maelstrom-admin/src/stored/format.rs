@@ -67,7 +67,7 @@ pub enum Content {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Members {
-    /// Two sets during a change.
+    /// The set of voters, or two sets during a membership change.
     pub voters: Vec<BTreeSet<MemberId>>,
     /// The names of all members, including those that are still catching up.
     pub names: BTreeMap<MemberId, String>,
@@ -86,7 +86,7 @@ pub enum Command {
         #[serde(skip_serializing_if = "Option::is_none")]
         seal: Option<Seal>,
     },
-    /// A chunk of a backup. It counts only if it is the next one, and the last has not come.
+    /// A chunk of a backup. It is applied only if it is the next chunk, and the last chunk has not been applied yet.
     Load {
         number: u64,
         records: Raw,
@@ -124,7 +124,7 @@ pub struct Header {
     pub members_since: Option<LogId>,
     /// The names that may be members, once an operator has added or removed one.
     pub chosen: Option<BTreeSet<NodeId>>,
-    /// The number of chunks of a backup, and whether those were all.
+    /// The number of chunks of a backup that have been loaded. The next field says whether those were all.
     pub loaded_chunks: u64,
     pub is_loaded: bool,
     /// The last [`Command::Begin`], and the number of batches since.
@@ -206,7 +206,8 @@ impl Header {
         Some(self.begun?.index)
     }
 
-    /// An operator's first change starts from the current members.
+    /// Returns the names that may be members, for an operator's change. Before the first change, they are initialised to the
+    /// current members.
     pub(super) fn chosen_mut(&mut self) -> &mut BTreeSet<NodeId> {
         self.chosen.get_or_insert_with(|| self.members.names.values().map(NodeId::from).collect())
     }

@@ -109,8 +109,8 @@ fn flags_of_run(plan: &Plan) -> Flags {
     flags
 }
 
-/// Returns the faults that a search has chosen for a run. Those that the test's versions and spare nodes are for have to
-/// be named, even if it has left them out.
+/// Returns the value of `--nemesis` for a run that a search has chosen. Faults that use the test's versions and spare nodes have
+/// to be named, so if the search has left them out, they get the interval `never`.
 fn faults_of_found(plan: &Plan) -> String {
     let chosen = &plan.cluster.nemeses;
     let is_needed = |kind| matches!(kind, FaultKind::Node(NodeChange::Upgrade | NodeChange::Join));

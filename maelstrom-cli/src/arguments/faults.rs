@@ -76,7 +76,8 @@ impl Faults {
     }
 }
 
-/// Returns the value of `--nemesis` that counts. As with any option that is the last, which people do not expect of a list.
+/// Returns the last value of `--nemesis`, and warns if there are earlier ones. As with any option only the last counts, which
+/// people do not expect of a list.
 pub(super) fn last_list(lists: &[String]) -> Option<&str> {
     let (last, earlier) = lists.split_last()?;
 

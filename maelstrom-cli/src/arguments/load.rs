@@ -5,7 +5,7 @@ use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
 
 use super::{ArgErrors, warnings};
 
-/// The number from which on there is a warning. Each takes a few kilobytes.
+/// The number of operations or faults above which there is a warning. Each takes a few kilobytes.
 const MANY: f64 = 1e6;
 
 /// Warns about a very long history, and refuses a simulation that would end at its message limit, as invalid.

@@ -116,7 +116,7 @@ impl<'w> Given<'w> {
     }
 }
 
-/// `-nemesis` is `-n emesis`: the name of a node.
+/// Returns the fix for a long option that was typed with one dash. `-nemesis` is parsed as `-n emesis`, which names a node.
 fn with_one_dash(command: &Command, word: &str) -> Option<String> {
     let name = word.strip_prefix('-')?.split('=').next()?;
     find_option(command, name)?;
@@ -174,7 +174,7 @@ fn find_option<'c>(command: &'c Command, name: &str) -> Option<&'c Arg> {
     command.get_arguments().find(|option| option.get_long() == Some(name) || has_alias(option))
 }
 
-/// A negative number is a value.
+/// Whether a word is an option. A negative number is a value.
 fn is_option(word: &str) -> bool {
     word.strip_prefix('-').is_some_and(|rest| !rest.is_empty() && rest.parse::<f64>().is_err())
 }
@@ -195,7 +195,7 @@ mod tests {
     use super::*;
     use crate::Cli;
 
-    /// The words are separated by `|`.
+    /// Returns the warnings for a command line whose words are separated by `|`.
     fn warnings_of(line: &str) -> Vec<String> {
         let words: Vec<String> = line.split('|').map(str::to_owned).collect();
         Cli::try_parse_from(["workbench"].into_iter().chain(line.split('|'))).unwrap();

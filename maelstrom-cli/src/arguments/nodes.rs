@@ -10,9 +10,9 @@ use maelstrom_workbench::{
 
 use super::{ArgErrors, Options};
 
-/// About what one machine can run if all nodes are neighbours.
+/// The maximum number of nodes. It is about what one machine can run if all nodes are neighbours.
 pub(super) const MAX_NODES: usize = 1_000;
-/// In bytes. Names are also used for files.
+/// The maximum length of a node's name, in bytes. Names are also used for files.
 pub(super) const MAX_NAME: usize = 200;
 const MAX_FILE_MIB: u64 = 1;
 

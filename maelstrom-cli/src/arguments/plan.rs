@@ -34,10 +34,10 @@ use super::{
     warnings,
 };
 
-/// A week, for the duration of a run and of anything in it.
+/// The maximum duration of a run and of anything in it: a week.
 const MAX_SECONDS: u64 = 7 * 24 * 60 * 60;
 const MAX_CLIENTS: usize = 100_000;
-/// For options that take no memory.
+/// The upper bound of numeric options whose value does not affect memory use.
 const MAX_COUNT: u64 = 1_000_000_000;
 
 const NOT_IN_MAELSTROM: &str = "Maelstrom has no such option, so it can't be used with --maelstrom-compat";

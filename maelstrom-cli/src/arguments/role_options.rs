@@ -54,7 +54,7 @@ impl RoleOptions {
         Self { role: role.to_vec(), ..Self::default() }
     }
 
-    /// Returns each option that has values, with these.
+    /// Returns the name and the values of each option that has values.
     pub(crate) fn lists(&self) -> impl Iterator<Item = (&'static str, &[String])> {
         let lists: [(_, &[String]); 4] = [
             ("--role", &self.role),
@@ -107,7 +107,7 @@ pub(super) fn parse_spares(text: &str) -> Result<ForRole<'_, usize>, String> {
     Ok(ForRole { role, value: count })
 }
 
-/// The `=` of `./node --mode=new` ends no role.
+/// Splits an optional `ROLE=` from a value. An `=` after a slash or a space, as in `./node --mode=new`, does not end a role.
 fn split_role(text: &str) -> ForRole<'_, &str> {
     match text.split_once('=') {
         Some((role, value)) if !role.contains(['/', ' ']) => ForRole { role: Some(role), value },

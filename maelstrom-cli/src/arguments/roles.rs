@@ -114,7 +114,8 @@ impl Roles {
         Ok(if self.ordered_links { programs.ordered_links() } else { programs })
     }
 
-    /// With `--nodes a,b` one program has several roles. They matter only if other options can name them.
+    /// Adds the nodes of `--bin` and their roles. With `--nodes a,b` one program has several roles, which are all added only if
+    /// other options can name them.
     fn add_bin(&mut self, command: &NodeCommand, nodes: Vec<String>, are_roles_named: bool) {
         let named = if are_roles_named { nodes.len() } else { 1 };
 

@@ -8,14 +8,14 @@ use std::{
 
 use crate::style::{Style, warn};
 
-/// A sweep has some for each row of its table.
+/// The maximum number of warnings that are kept. A sweep may have some for each row of its table.
 const MAX_WARNINGS: usize = 8;
 
 static WARNINGS: Mutex<Warnings> = Mutex::new(Warnings { texts: Vec::new(), are_repeated: false });
 
 struct Warnings {
     texts: Vec<String>,
-    /// Whether they were shown beside a verdict.
+    /// Whether the warnings were shown beside a verdict.
     are_repeated: bool,
 }
 
@@ -40,14 +40,14 @@ pub(crate) fn nearest<T: Copy + Ord + Display>(option: &str, number: T, range: R
     nearest
 }
 
-/// Returns them for a summary.
+/// Returns the warnings for a summary, and marks them as shown.
 pub(crate) fn for_summary() -> Vec<String> {
     let mut warnings = lock();
     warnings.are_repeated = true;
     warnings.texts.clone()
 }
 
-/// Prints them below a verdict that had no summary.
+/// Prints the warnings again below a verdict, unless a summary has shown them.
 pub(crate) fn repeat() {
     let warnings = lock();
 

@@ -5,8 +5,8 @@ use maelstrom_workbench::checker::Verdict;
 use super::figures::{self, Figures};
 use crate::{arguments::Test, test::Outcome};
 
-/// With fewer messages per operation, a log is efficient by itself. One with an owner for each key needs about 2.5, and the common
-/// solution of 5b about six.
+/// The number of messages per operation below which a log counts as efficient without a comparison. A log with an owner for each
+/// key needs about 2.5, and the common solution of 5b about six.
 const EFFICIENT_BELOW: f64 = 3.0;
 
 /// What a challenge demands of a correct run.
@@ -20,7 +20,7 @@ pub(super) enum Criterion {
     MaximumLatency { below_ms: f64 },
     /// [Few messages](EFFICIENT_BELOW) per operation, or fewer than another program had in its latest correct run of a challenge.
     FewerMessagesThan { challenge: &'static str },
-    /// A lower median latency of operations than there, if the messages are compared with that run.
+    /// A lower median latency of operations than in the run of `challenge`, if the number of messages is compared with that run.
     LowerLatencyThan { challenge: &'static str },
     /// Requests to a service: reported only, since no test can tell whether the solution is built on it.
     Uses { service: &'static str },

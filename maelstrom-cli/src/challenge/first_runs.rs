@@ -102,7 +102,8 @@ impl FirstRun {
             && may_differ
     }
 
-    /// Takes from a repetition what this run has left undecided, and any mistake that it shows.
+    /// Combines this run with its repetition. The repetition decides what this run has left undecided, and any mistake that it
+    /// shows counts too.
     fn decided_by(self, mut second: Self) -> Self {
         if !matches!(second.outcome.status, Status::Judged(_)) {
             return second;

@@ -72,7 +72,7 @@ impl Default for HistoryOptions {
 }
 
 impl HistoryOptions {
-    /// Whether one asks for another check than that of a stored run.
+    /// Whether any option asks for a different check than a stored run would get.
     pub(super) fn are_given(&self) -> bool {
         let Self { checks, setup } = self;
 

@@ -78,7 +78,7 @@ fn remove_links_to(run: &Path, links: [PathBuf; 3]) -> io::Result<()> {
     Ok(())
 }
 
-/// Leaves out links, which could lead out of the store.
+/// Returns the subfolders of a folder. Leaves out symbolic links, which could lead out of the store.
 fn folders_in(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())).map(|entry| entry.path())

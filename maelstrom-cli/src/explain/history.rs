@@ -45,7 +45,7 @@ fn one_to_a_line(texts: &[impl ToString]) -> String {
     texts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
-/// Has no latencies, since the clock of a file may have any unit.
+/// Returns the counts of a history's outcomes and errors. Latencies are left out, since the clock of a file may have any unit.
 fn figures(history: &History) -> String {
     let counts @ OutcomeCounts { ok, failed, indeterminate, open } = OutcomeCounts::of(history);
     let indeterminate = indeterminate + open;

@@ -165,7 +165,7 @@ fn list<'m>(messages: impl Iterator<Item = MessageRow<'m>>) -> String {
     lines.join("\n")
 }
 
-/// `201.0 ms  n0 -> n1  gossip message: 7  received at 202.0 ms`.
+/// Formats a message as `201.0 ms  n0 -> n1  gossip message: 7  received at 202.0 ms`.
 fn line(message: MessageRow<'_>) -> String {
     let sent = ms_of_us(message.sent());
     let body = match message.text() {
@@ -190,7 +190,7 @@ fn outcome(delivery: Delivery, time_us: Option<i64>) -> String {
     }
 }
 
-/// `read null at 1.5000 s, in the final phase`.
+/// Formats a history entry as `read null at 1.5000 s, in the final phase`.
 fn entry(operation: &Operation) -> String {
     let time = Duration::from_nanos(operation.time).as_secs_f64();
     entry_at(operation, &format!("{time:.4} s"))

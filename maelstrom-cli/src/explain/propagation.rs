@@ -50,14 +50,14 @@ pub(super) fn describe(data: &ReportData) -> String {
     lines.join("\n")
 }
 
-/// `gossip from n0, sent by a timer`.
+/// Describes a message as `gossip from n0, sent by a timer`.
 fn message(messages: &Messages, id: i64) -> Option<String> {
     let message = messages.row_with_id(id)?;
     let timer = if message.cause() == Some(Cause::Timer) { ", sent by a timer" } else { "" };
     Some(format!("{} from {}{timer}", message.kind(), message.src()))
 }
 
-/// `gossip from n0 at 201.0 ms was stopped by a partition`.
+/// Describes an undelivered message as `gossip from n0 at 201.0 ms was stopped by a partition`.
 fn stopped_message(messages: &Messages, id: i64) -> Option<String> {
     let message = messages.row_with_id(id)?;
     let outcome = match message.delivery() {

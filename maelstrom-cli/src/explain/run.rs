@@ -80,7 +80,7 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
     Ok(lines.0)
 }
 
-/// ` (5 nodes, simulated, seed 3)`.
+/// Describes how a run was made, as ` (5 nodes, simulated, seed 3)`.
 fn circumstances(stored: &Stored) -> String {
     let nodes = count(stored.run.schedule.nodes.len(), "node");
     let seed = stored.results.get("seed").unwrap_or(&Value::Null);

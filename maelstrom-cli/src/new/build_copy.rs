@@ -19,7 +19,7 @@ use crate::origin::launched_manifest;
 
 /// The files that cargo locks while it writes, in older and in newer releases.
 const LOCKS: [&str; 2] = [".cargo-lock", ".cargo-build-lock"];
-/// Cargo's notes about a build are smaller than this, in bytes.
+/// The minimum size, in bytes, of a file that counts as a program. Cargo's metadata files are smaller.
 const MIN_PROGRAM_SIZE: u64 = 1 << 20;
 
 /// A build of `cargo workbench` with the profile of a new crate.

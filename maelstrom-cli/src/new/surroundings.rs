@@ -10,7 +10,7 @@ use std::{
 
 use maelstrom_workbench::__private::cargo::Workspace;
 
-/// What there was before the crate.
+/// The state of the surrounding directories and workspaces before the crate was created.
 pub(super) struct Surroundings {
     /// Whether a directory above the crate has a manifest.
     pub(super) has_manifest: bool,

@@ -18,7 +18,7 @@ use crate::{arguments::command_line::quoted, style::warn};
 const MAX_CONNECTIONS: usize = 8_192;
 /// How long a connection may be idle, and how long a request may take to arrive.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The text of a crash has no limit of its own.
+/// The maximum length of a logged error. The text of a crash has no limit of its own.
 const MAX_LOGGED_CHARS: usize = 4_000;
 
 const USAGE: &str = "POST /NODE/TYPE sends a request, whose fields are the JSON object in the body";
@@ -81,8 +81,8 @@ fn route(request: &Request, content: Content<'_>, gateway: &Gateway) -> Response
     }
 }
 
-/// The type of a part's message can have slashes, so only the declarations distinguish it from a wrong node
-/// with a type.
+/// Splits a request's path into a node and a message type. The type of a part's message can contain slashes, so only the nodes'
+/// declarations distinguish it from an unknown node followed by a type.
 fn node_and_type<'p>(path: &'p str, gateway: &'p Gateway) -> Option<(&'p str, &'p str)> {
     let declares = |node: &str| gateway.requests.declares(node, path);
     let is_declared = || gateway.nodes.iter().any(|node| declares(node));

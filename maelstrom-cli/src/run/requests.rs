@@ -60,7 +60,7 @@ impl Requests {
         Self { folder, known: Mutex::default() }
     }
 
-    /// Returns those of a node. Programs in other languages declare none.
+    /// Returns the requests that a node has declared. Programs in other languages declare none.
     pub(super) fn of(&self, node: &str) -> Arc<[Declared]> {
         let path = self.folder.join(node);
         let version = fs::metadata(&path).and_then(|file| Ok((file.modified()?, file.len()))).ok();
@@ -130,7 +130,8 @@ impl Requests {
 }
 
 impl Declared {
-    /// The least is the best. A write needs no earlier request, and Maelstrom's `topology` needs a real one.
+    /// Returns a sort key by which the best example request comes first. A write is preferred, since it needs no earlier request.
+    /// Maelstrom's `topology` is avoided, since it needs a real topology.
     fn rank(&self) -> impl Ord + use<> {
         const WRITES: [&str; 9] =
             ["write", "put", "set", "add", "send", "push", "create", "enqueue", "submit"];

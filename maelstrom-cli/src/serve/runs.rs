@@ -143,7 +143,7 @@ impl ListedRun {
     }
 }
 
-/// Links could lead out of the store.
+/// Whether a run has a regular file with this name. Symbolic links don't count, since they could lead out of the store.
 fn has_file(run: &Path, name: &str) -> bool {
     run.join(name).symlink_metadata().is_ok_and(|file| file.is_file())
 }

@@ -20,12 +20,12 @@ use crate::{
     check::{HistoryOptions, OpenHistory, Source, folder_of_run},
 };
 
-/// All folders are canonical paths.
+/// What the server serves. All folders are canonical paths.
 pub(super) enum Site<'o> {
-    /// With the options for the runs that Maelstrom has stored.
+    /// A whole store, with the options for checking the runs that Maelstrom has stored.
     Store(PathBuf, &'o HistoryOptions),
     Run(PathBuf),
-    /// A file that belongs to no run has no folder. Its neighbours are not served.
+    /// The report of one history. A file that belongs to no run has no `folder`, and the files beside it are not served.
     History {
         report: String,
         folder: Option<PathBuf>,

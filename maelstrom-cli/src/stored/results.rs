@@ -15,7 +15,7 @@ use maelstrom_workbench::{
 
 /// The size of `results.json`, `run.json` and `schedule.json`, in MiB.
 pub(crate) const MAX_FILE_MIB: u64 = 1024;
-/// More than any run has. A report has a row for each client.
+/// The maximum number of clients in stored results, which is more than any real run has. A report has a row for each client.
 pub(super) const MAX_CLIENTS: usize = 1_000_000;
 
 /// The JSON fields whose misspelling would otherwise go unnoticed.

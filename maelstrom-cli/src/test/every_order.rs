@@ -28,9 +28,9 @@ use crate::{
     style::{Style, warn},
 };
 
-/// Each has up to eight processes, and as many clients.
+/// The maximum number of nodes. Each has up to eight processes, and as many clients.
 const MAX_NODES: usize = 100;
-/// The model checker takes no more.
+/// The highest concurrency that the model checker supports.
 const MAX_CONCURRENCY: u8 = 7;
 
 /// The options of `test` for model checking.

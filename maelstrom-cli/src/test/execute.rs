@@ -113,7 +113,7 @@ pub(crate) fn execute_found(plan: &Plan, found: Transcribed) -> io::Result<Outco
     execute_with(plan, Diagnosing { shrinking: Some(AFTER_SEARCH), ..Diagnosing::with(BRIEF) }, Some(found))
 }
 
-/// `found` is the run of a search that this one repeats.
+/// Runs one test, stores it, and diagnoses a failure. `found` is the run of a search that this run repeats.
 pub(super) fn execute_with(
     plan: &Plan,
     diagnosing: Diagnosing,

@@ -29,8 +29,8 @@ pub(crate) struct Transcribed {
     pub(crate) config: ClusterOptions,
 }
 
-/// The journal of a run that is not stored unless it fails and does not repeat. Beside the exchange with a process it costs
-/// nothing, and unlike [`ClusterOptions::journal`] it never ends a run at its limit of memory.
+/// An in-memory journal for a run that is stored only if it fails and does not repeat. Its cost is negligible beside the exchange
+/// with a process, and unlike [`ClusterOptions::journal`] it never ends a run at its memory limit.
 #[derive(Debug, Default)]
 struct SpareJournal(Mutex<(Vec<Event>, usize)>);
 

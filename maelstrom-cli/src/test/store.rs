@@ -14,7 +14,7 @@ use maelstrom_workbench::{__private::uncreated_store, Diagnostic, results::Store
 
 use crate::{arguments::Plan, style::warn};
 
-/// More than a file system keeps beside a file's name.
+/// The data for testing whether a folder is writable. It is more than a file system stores inline with a file's metadata.
 const TRIAL: [u8; 4096] = [b'\n'; 4096];
 
 /// Returns the store that the user has named, or a temporary one if that can't be written. The first call warns of that, so call it

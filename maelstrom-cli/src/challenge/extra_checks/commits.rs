@@ -13,11 +13,13 @@ use maelstrom_workbench::{
 
 use super::{Warning, settled::Load, successes, tell};
 
-/// Clients change their keys only once in many operations, and latency would leave them too few.
+/// The load of this check: a high rate without latency. Clients change their keys only once in many operations, and latency would
+/// leave them too few operations.
 pub(super) const LOAD: Load = Load { seconds: 2, rate: 1_000, latency_ms: 0 };
 
 const LISTINGS_PER_CLIENT: usize = 10;
-/// A node that keeps its offsets in `seq-kv` may miss one a few times.
+/// The number of listings that have to lack a committed key before there is a warning. A node that keeps its offsets in `seq-kv`
+/// may miss a key a few times.
 const MIN_LISTINGS_WITHOUT_KEY: usize = 10;
 
 /// A poll that has committed an offset.

@@ -16,16 +16,16 @@ use maelstrom_workbench::{
 
 use crate::arguments::Plan;
 
-/// The time between the load and the reads, which even a slow solution does not need.
+/// The quiet time between the load and the final reads in a simulation. It is more than even a slow solution needs.
 pub(super) const LONG_QUIET: Duration = Duration::from_secs(120);
-/// What Maelstrom allows for a broadcast.
+/// The quiet time before the final reads in real time. It is what Maelstrom allows for a broadcast.
 const SHORT_QUIET: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy)]
 pub(super) struct Load {
     pub(super) seconds: u32,
     pub(super) rate: u32,
-    /// The mean of an exponential distribution.
+    /// The mean latency of messages, which is exponentially distributed.
     pub(super) latency_ms: u32,
 }
 

@@ -13,10 +13,11 @@ use maelstrom_workbench::{
 
 use super::{Warning, settled::Load, successes, tell};
 
-/// Two nodes often write one key at once, and a node that sends its writes one by one still catches up.
+/// The load of this check. With it, two nodes often write one key at once, and a node that sends its writes one by one still
+/// catches up.
 pub(super) const LOAD: Load = Load { seconds: 2, rate: 200, latency_ms: 10 };
 
-/// A first read may be stale, or may repair its copy.
+/// How often each key is read at the end. A first read may be stale, or may repair the node's copy.
 const READS_PER_KEY: usize = 3;
 
 /// The values that each node has returned for one key, with their transactions.

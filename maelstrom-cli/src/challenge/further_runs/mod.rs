@@ -22,7 +22,7 @@ pub(super) struct FurtherRuns {
     pub(super) unknown: u64,
     /// Why those runs have no verdict: the kind of each cause, and its text.
     causes: Vec<(DiagnosticKind, String)>,
-    /// The run that is stored, of those that had no verdict at first. It is best if its node was silent.
+    /// The run to store, among those that had no verdict at first. A run in which a node was silent is preferred.
     pub(super) doubtful: Option<(Judgement, FailingRun)>,
     /// The runs that had no verdict at first, and were correct with more time.
     pub(super) repeated: u64,

@@ -23,7 +23,7 @@ use crate::{
     test::real_time::{Draft, Supervisor, runs_like},
 };
 
-/// A run that takes longer is cut off, and has no verdict.
+/// The time limit of a batch. A run that takes longer is cut off, and has no verdict.
 const MAX_BATCH_TIME: Duration = Duration::from_secs(180);
 
 /// The runs of a batch start one after the other, within this time. Together, nodes that start slowly would miss their `init`.
@@ -51,7 +51,7 @@ struct Suspect {
 }
 
 struct Batch {
-    /// In the order of their numbers.
+    /// The runs that have ended, in the order of their numbers.
     ended: Vec<Ended>,
     signal: Option<i32>,
 }
@@ -62,7 +62,8 @@ pub(super) fn number(run: &Run) -> u64 {
     u64::try_from(starts).unwrap_or(u64::MAX).min(runs_like(run) as u64)
 }
 
-/// `start` is the time that the nodes of one run take to start.
+/// Makes the further runs in real time, and repeats the doubtful ones. `start` is the time that the nodes of one run take to
+/// start.
 pub(super) fn make(
     challenge: &Challenge,
     passed: &Plan,
@@ -217,7 +218,7 @@ impl Ended {
         fell_behind(self.run.evidence.run())
     }
 
-    /// Returns `None` if the batch is stopped before the run's turn has come.
+    /// Makes one run after the delay `wait`. Returns `None` if the batch is stopped before the run begins.
     fn make(number: u64, plan: Plan, wait: Duration, supervisor: &Supervisor) -> io::Result<Option<Self>> {
         let begun = Instant::now();
         while begun.elapsed() < wait && !supervisor.is_stopped() {

@@ -65,8 +65,8 @@ impl Judgement {
         }
     }
 
-    /// Judges a run of processes. A node may end at a timeout that a busy machine has caused, but only that excuses its silence:
-    /// another run would not show a rare deadlock again.
+    /// Judges a run of processes. A silent node, or one that has ended at a timeout, is excused only if the machine was busy.
+    /// Otherwise the run is wrong, since a repetition would not show a rare deadlock again.
     pub(super) fn in_real_time(run: &Run) -> Self {
         let has_timed_out = !run.problems.is_empty() && run.has_only_problems_of_time();
 
@@ -158,7 +158,8 @@ pub(super) fn with_latency(challenge: &Challenge, test: &Test) -> Test {
     test
 }
 
-/// Lets the clients of a log wait longer. With another workload, a slow node would then get too few operations for a verdict.
+/// Lengthens the client timeout for the workload `kafka`. With another workload, a slow node would then get too few operations for
+/// a verdict.
 pub(super) fn allow_for_slow_polls(test: &mut Test) {
     if test.options.checks.workload == "kafka" {
         test.options.client_timeout = Some(POLL_TIMEOUT_S.to_string());

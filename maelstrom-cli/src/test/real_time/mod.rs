@@ -17,7 +17,7 @@ use crate::arguments::Plan;
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(300);
 const MIN_RUNS: u32 = 10;
 
-/// The load that one core is trusted with, also for nodes in an interpreted language.
+/// The number of nodes that one core is assumed to keep up with, even in an interpreted language.
 const NODES_PER_CORE: f64 = 5.0;
 const RATE_PER_CORE: f64 = 100.0;
 const MAX_RUNS_PER_CORE: f64 = 2.0;

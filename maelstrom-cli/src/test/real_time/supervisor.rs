@@ -16,7 +16,8 @@ use crate::{
     test::watcher::{LOG_INTERVAL, TERMINAL_INTERVAL},
 };
 
-/// While it exists, a signal only stops the runs, so that what they have found can still be stored.
+/// Stops runs in real time at their time limit or on a signal, and shows their progress. While it exists, a signal only stops the
+/// runs, so that what they have found can still be stored.
 pub(crate) struct Supervisor {
     start: AwakeInstant,
     time_limit: Duration,

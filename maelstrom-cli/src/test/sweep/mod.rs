@@ -65,7 +65,7 @@ pub(crate) struct Sweep {
 const MAX_SEEDS: u64 = 1_000_000;
 
 struct Job {
-    /// Has a single latency, rate and number of nodes.
+    /// The plan of the run, which has a single latency, rate and number of nodes.
     plan: Arc<Plan>,
     seed: u64,
     place: Place,
@@ -74,7 +74,7 @@ struct Job {
 /// The results of the runs that have ended.
 struct Results {
     records: Mutex<Vec<Record>>,
-    /// Gets them in the order of completion.
+    /// The output file, which gets the records in the order of completion.
     output: Output,
 }
 
@@ -146,7 +146,7 @@ impl EarlyEnd {
 }
 
 impl Results {
-    /// Returns the number of results with this one.
+    /// Adds and writes the result of a run. Returns the number of results so far.
     fn add(&self, record: Record) -> io::Result<usize> {
         // The lock also keeps the lines of different workers apart.
         let mut records = self.lock();

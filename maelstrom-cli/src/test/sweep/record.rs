@@ -71,9 +71,9 @@ pub(super) struct Record {
     verdict: String,
     pub(super) availability: Option<f64>,
     pub(super) messages_per_op: Option<f64>,
-    /// A sweep file may lack this field.
+    /// The bytes of messages per operation. A sweep file may lack this field.
     pub(super) bytes_per_op: Option<f64>,
-    /// The bytes of the whole run.
+    /// The bytes of each message type in the whole run.
     #[serde(default)]
     pub(super) bytes_by_type: BTreeMap<String, u64>,
     pub(super) stable_median: Option<f64>,
@@ -89,7 +89,7 @@ pub(super) struct Record {
     pub(super) warnings_by_kind: BTreeMap<String, String>,
     /// The command that reproduces it.
     pub(super) again: String,
-    /// A sweep file may lack this field.
+    /// The position of the run in its sweep. A sweep file may lack this field.
     pub(super) place: Option<Place>,
     /// Whether its nodes were processes in real time, so that `again` need not give the same run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

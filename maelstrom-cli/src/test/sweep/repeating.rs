@@ -25,13 +25,13 @@ pub(super) struct Repeater {
 }
 
 impl Repeater {
-    /// For a sweep of this many runs.
+    /// Creates the state for a sweep of this many runs.
     pub(super) fn new(runs: usize) -> Self {
         Self { runs: runs as u64, failures: AtomicUsize::new(0) }
     }
 
-    /// Repeats a run if it is one of those, and notes a difference in its record. A failure that its seed does not reproduce is
-    /// stored.
+    /// Repeats a run if it is valid and `is_first`, or is one of the first failures, and notes any difference in its record. A
+    /// failure that its seed does not reproduce is stored.
     pub(super) fn repeat(&self, plan: &Plan, transcribed: &Transcribed, is_first: bool, record: &mut Record) {
         let first = transcribed.first_run(plan);
 

@@ -18,7 +18,7 @@ const MAX_TYPES: usize = 4;
 
 /// A combination of options: the workload, the nodes, the bits of the rate, and the latency.
 type Row<'r> = (&'r str, usize, u64, u64);
-/// The runs of each.
+/// The runs of each row of the table.
 type Cells<'r> = BTreeMap<Row<'r>, Vec<&'r Record>>;
 
 pub(super) fn text(records: &[Record]) -> String {

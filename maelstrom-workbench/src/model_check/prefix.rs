@@ -12,7 +12,7 @@ use crate::{
     timed::backend::Prefix,
 };
 
-/// What a prefix left unfinished, in the model checker's ids.
+/// The open operations and undelivered messages at the end of a timed prefix, with the model checker's ids.
 #[derive(Default)]
 pub(super) struct Unfinished {
     pub(super) operations: Vec<OpenOperation>,
@@ -67,7 +67,8 @@ impl Prefix {
         inits.map(|[_, client, _]| client).collect()
     }
 
-    /// Leaves out the messages of clients that have stopped waiting.
+    /// Returns the operations and messages that are unfinished at the end of the prefix. Leaves out the messages of clients that
+    /// have stopped waiting.
     pub(super) fn unfinished(&self, messages: &mut Messages, has_ordered_links: bool) -> Unfinished {
         let open = self.open_requests();
         let mut unfinished = Unfinished::default();

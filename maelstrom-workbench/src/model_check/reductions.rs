@@ -69,7 +69,8 @@ use std::collections::BTreeSet;
 
 use super::{Bounds, messages::Message};
 
-/// Each reviving type restarts the search. A node with more of them is unlikely to gain anything.
+/// The maximum number of message types that are exempted from partial-order reduction, because they did not stay inert, before it
+/// is turned off for all but replies. Each such type restarts the search, and a node with more is unlikely to gain anything.
 const MAX_REVIVING_TYPES: usize = 4;
 
 /// The reductions that a search uses. The default has none.
@@ -106,7 +107,7 @@ pub(super) enum Refutation {
 }
 
 impl Reductions {
-    /// Returns all that these bounds allow.
+    /// Returns all reductions that these bounds allow.
     pub(super) fn within(bounds: Bounds) -> Self {
         if !bounds.has_reductions {
             return Self::default();
@@ -123,7 +124,8 @@ impl Reductions {
         }
     }
 
-    /// A timer waits for the reply to a message for less long if it was set before that message arrived. So the arrival does not commute.
+    /// Turns off the partial-order reduction of messages other than replies, for a search with bounded delays. A timer that was
+    /// set before a message arrived waits less long for the reply to it, so the arrival does not commute with other steps.
     pub(super) fn with_bounded_delays(self) -> Self {
         Self { settles_messages: false, ..self }
     }

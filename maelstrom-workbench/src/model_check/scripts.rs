@@ -16,18 +16,18 @@ use crate::{
     timed::backend::ScenarioError,
 };
 
-/// The number of samples for each number of operations.
+/// The number of sampled client scripts for each number of operations.
 const SAMPLES: u64 = 100;
-/// The number of samples in all, if clients have sessions.
+/// The total number of sampled scripts, if clients have sessions.
 const SESSION_SAMPLES: u64 = 30;
-/// Up to this number of operations there are samples of every length.
+/// The number of operations up to which scripts of every length are sampled.
 const DENSELY_SAMPLED_OPERATIONS: usize = 8;
 const MAX_SAMPLED_OPERATIONS: usize = 128;
 /// The number of clients that share the operations of a sample.
 const SAMPLED_CLIENTS: usize = 2;
 
-/// All operations are generated for one client, so that they have the same keys. With `compat`, that one might
-/// only read.
+/// The context in which all operations are generated. It is that of a single client, so that they use the same keys. `compat` is
+/// off, since with it that client might only read.
 pub(super) const CONTEXT: GeneratorContext =
     GeneratorContext { worker: 0, process: 0, nodes: 1, concurrency: 1, compat: false };
 
@@ -53,7 +53,7 @@ pub(crate) enum Script {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ScriptKind {
     Scenario,
-    /// A workload's operations count as one, too.
+    /// The test's load, or the operations of a workload.
     Load,
 }
 
@@ -163,7 +163,8 @@ impl Sample {
         (1..=longest).filter(is_tried).flat_map(of_size).collect()
     }
 
-    /// Returns the samples for clients with sessions. Each stands for its prefixes too, at any nodes.
+    /// Returns the samples for clients with sessions. Each sample also covers its prefixes, with its operations sent to any
+    /// nodes.
     pub(super) fn for_sessions(max_operations: usize) -> Vec<Self> {
         let operations = max_operations.min(MAX_SAMPLED_OPERATIONS);
         (0..SESSION_SAMPLES).map(|seed| Self { operations, seed }).collect()

@@ -29,12 +29,12 @@ pub(super) struct SessionStep {
     pub(super) completed: Option<(Completion, Further)>,
 }
 
-/// A session after some events.
+/// A session that was rebuilt by replaying its client's requests and replies.
 struct Replayed {
     session: Box<dyn Session>,
-    /// `None` before the first.
+    /// What the last event adds to the history, or `None` before the first event.
     last: Option<SessionStep>,
-    /// What it sends after the last.
+    /// The request that the session sends after the last event, if any.
     request: Option<RequestBody>,
 }
 
@@ -71,7 +71,7 @@ impl Sessions {
         Some(messages.request(sender, request?.to_map(), Some(&last?.op), Role::Further))
     }
 
-    /// Returns the meaning of the last of one client's events.
+    /// Returns what the last of one client's `events` adds to the history.
     pub(super) fn last_step(&self, events: &[MessageId], messages: &Messages) -> SessionStep {
         let replayed = self.replay(events.iter().map(|event| messages.get(*event)));
         replayed.last.expect("the first event begins an operation")

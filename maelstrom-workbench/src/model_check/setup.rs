@@ -31,7 +31,7 @@ use crate::{
 /// The default of [`Setup::max_running`].
 pub(super) const MAX_RUNNING: usize = 2_000;
 
-/// The client of a test's setup. The others keep the names that they have without one.
+/// The name of the client that runs a test's setup. The other clients have the same names as without a setup.
 pub(super) const SETUP_CLIENT: &str = "c1000";
 
 /// The default of [`Setup::audit_steps`].
@@ -40,7 +40,7 @@ const AUDIT_STEPS: usize = 30_000;
 /// A user's exact hash of a node's state. `None` for a type that it does not cover.
 pub(crate) type HashState = Arc<dyn Fn(&dyn Any) -> Option<u64> + Send + Sync>;
 
-/// A test without its nodes, as a timed run gets it too.
+/// The workload and the options of a test, without its nodes. Timed runs use the same ones.
 #[derive(Clone, Debug)]
 pub(crate) struct TestSpec {
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
@@ -56,9 +56,9 @@ pub(crate) struct TestSpec {
 pub(crate) struct Setup {
     pub(crate) test: TestSpec,
     pub(crate) start_node: StartNode,
-    /// Where its nodes tell which handlers they run.
+    /// The shared list in which the nodes record which handlers they run.
     pub(crate) handlers: Rc<HandlerNames>,
-    /// The node's type, as messages to the user name it if the cluster has no other.
+    /// The name of the node's type in messages to the user, if the cluster has only one type.
     pub(crate) node_type: String,
     /// The maximum number of copies of each node that are kept running, each in another state.
     pub(crate) max_running: usize,
@@ -66,14 +66,15 @@ pub(crate) struct Setup {
     pub(crate) audit_steps: usize,
     pub(crate) fingerprint: Option<HashState>,
     pub(crate) prefix: Option<Prefix>,
-    /// At least one. Each is searched by itself.
+    /// The sets of client scripts. There is at least one, and each is searched separately.
     pub(crate) scripts: Vec<Scripts>,
     pub(crate) oracle: Oracle,
-    /// The field of calls for each of whose values the model has a state of its own.
+    /// The request field that partitions the model: each of its values has a separate model state.
     pub(crate) independent_by: Option<String>,
-    /// The types of the calls that the model does not get.
+    /// The types of the calls that are not passed to the model.
     pub(crate) outside_model: Vec<String>,
-    /// The test's own setup, with which the warm-up begins. The first script then stands for its client.
+    /// The test's setup script, with which the warm-up begins. If there is one, the first client script is a placeholder for its
+    /// client.
     pub(crate) warm_up_script: Option<Scenario>,
     pub(crate) properties: Vec<Property>,
     pub(crate) bounds: Bounds,
@@ -186,7 +187,8 @@ impl Setup {
         }
     }
 
-    /// Returns a setup whose clients perform the workload as these origins say. Without any, a person does.
+    /// Returns a setup whose clients perform the workload with scripts from these `origins`. Without any origins, the user
+    /// chooses the operations.
     pub(crate) fn of_workload(
         test: TestSpec,
         start_node: StartNode,

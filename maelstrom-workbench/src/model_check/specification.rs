@@ -15,14 +15,14 @@ use crate::{
     model_check::{doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
 
-/// How often the model gets a request that a node has refused, to see whether it would refuse a little later.
+/// How often a request that a node has refused is repeated on the model, to see whether the model would refuse it a little later.
 const REPEATS: usize = 3;
 
 /// The sequential specification to which replies are compared.
 pub(crate) struct Specification {
     model: Box<dyn AnyModel>,
     independent_by: Option<String>,
-    /// The types of the requests that it does not get.
+    /// The types of the requests that are not passed to the model.
     outside: Vec<String>,
     /// The meaning of each [`ModelState`].
     states: Vec<Objects>,
@@ -33,11 +33,11 @@ pub(crate) struct Specification {
     /// Whether the data of some error was not compared with the model's.
     pub(super) has_skipped_error_data: bool,
     pub(super) errors: UncomparedErrors,
-    /// The first request that the model could not handle.
+    /// The diagnostic for the first request that the model could not handle.
     pub(super) doubt: Option<Diagnostic>,
 }
 
-/// The state of each independent object that is not in the initial one, by its key.
+/// The state of each independent object, by its key. Objects in the initial state are left out.
 type Objects = BTreeMap<Value, ObjectState>;
 
 /// A state of the model's node. The default is the initial one.
@@ -51,20 +51,20 @@ pub(super) struct ModelState(usize);
 #[derive(Clone, Copy)]
 pub(super) struct ModelStep {
     pub(super) to: ModelState,
-    /// `None` if the model does not reply.
+    /// The model's reply, or `None` if it does not reply.
     pub(super) answer: Option<AnswerId>,
 }
 
 /// What a reply says about its operation.
 #[derive(Clone, Copy)]
 pub(super) struct CallResult {
-    /// A success counts as a result.
+    /// The class of the reply's error. A success counts as `ErrorClass::Result`.
     pub(super) class: ErrorClass,
     pub(super) answer: AnswerId,
     pub(super) has_data: bool,
 }
 
-/// Equal answers have the same id.
+/// The id of an interned answer. Equal answers have the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct AnswerId(u32);
 
@@ -180,17 +180,18 @@ impl Specification {
         self.outcomes[&reply].class == ErrorClass::Indefinite
     }
 
-    /// Whether a client may get this answer where the model gives that.
+    /// Whether a client may get the answer `got` where the model answers `of_model`.
     pub(super) fn fits(&self, got: AnswerId, of_model: AnswerId) -> bool {
         got == of_model || self.answers.get(got.0).fits(&self.answers.get(of_model.0))
     }
 
-    /// Whether the model has given this answer, as far as it specifies it.
+    /// Whether `got` equals the model's answer `of_model`, as far as the model specifies it.
     pub(super) fn matches(&self, got: AnswerId, of_model: AnswerId) -> bool {
         self.answers.get(got.0).matches(&self.answers.get(of_model.0))
     }
 
-    /// Notes the answer of a node to a request.
+    /// Records a node's answer to a request if it is an error, for the warnings about errors that were not compared with the
+    /// model.
     pub(super) fn note(&mut self, request: MessageId, answer: AnswerId, messages: &Messages) {
         let answer = self.answers.get(answer.0);
         if answer.error.is_some() {
@@ -219,7 +220,7 @@ impl Specification {
         }
     }
 
-    /// Asks the model what no verdict needs. That it can't answer is then no doubt.
+    /// Runs a query of the model that no verdict depends on. If the model can't answer, that does not make the result unknown.
     pub(super) fn probe(&mut self, ask: impl FnOnce(&mut Self)) {
         if self.doubt.is_some() {
             return;

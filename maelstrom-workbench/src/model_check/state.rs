@@ -26,7 +26,7 @@ pub(crate) struct State {
     pub(crate) past: PastId,
     pub(crate) delays: DelaysId,
     pub(crate) nodes: Vec<LocalStateId>,
-    /// In the order of their sending, unless the state was normalized by the network.
+    /// The messages in flight, in the order in which they were sent, unless the network has normalized the state.
     pub(crate) in_flight: Vec<MessageId>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct Budget {
     pub(super) kills: Allowance,
     pub(super) losses: Allowance,
     pub(super) duplicates: Allowance,
-    /// Whether a timer has fired, or there was a fault or a change. Unlimited allowances don't tell.
+    /// Whether a timer has fired, or there was a fault or a node change. An unlimited allowance does not show this.
     pub(super) is_disturbed: bool,
 }
 
@@ -69,9 +69,10 @@ pub(crate) enum Action {
     Request(MessageId),
     /// The client of this request stops waiting for the reply.
     TimeOut(MessageId),
-    /// Deliver a message or a request, and kill its receiver when that has stored what it has to, but sent nothing.
+    /// Deliver a message or a request, and kill its receiver after the step's writes are stored, but before its messages are
+    /// sent.
     DeliverAndKill(MessageId),
-    /// Fire the timers of a node, and kill it when it has stored what it has to, but sent nothing.
+    /// Fire the timers of a node, and kill it after the step's writes are stored, but before its messages are sent.
     TimerAndKill(NodeIndex),
 }
 
@@ -82,11 +83,11 @@ pub(crate) struct Transition {
     pub(crate) sent: Vec<MessageId>,
     /// The messages that were lost because their receiver had stopped.
     pub(crate) dropped: Vec<MessageId>,
-    /// The node that made the step, after it.
+    /// The state and status of the acting node after the step.
     pub(crate) shown: Shown,
-    /// The other nodes after it, if all share one clock. Their timers may have fired, too.
+    /// The other nodes after the step, if all share one clock. Their timers may have fired, too.
     pub(crate) others: Vec<(NodeIndex, Shown)>,
-    /// What is wrong after it.
+    /// The violation in the state after the step, if any.
     pub(crate) violation: Option<Violation>,
 }
 
@@ -127,7 +128,7 @@ impl From<Bounds> for Budget {
     }
 }
 
-/// One word, since each state of a search is hashed.
+/// Hashes the budget as a single `u64`, since each state of a search is hashed.
 impl Hash for Budget {
     #[inline]
     fn hash<H: Hasher>(&self, hasher: &mut H) {
@@ -184,12 +185,13 @@ impl Action {
         }
     }
 
-    /// Returns its message as traces name it.
+    /// Returns the label by which traces name this action's message.
     pub(crate) fn label(self, messages: &Messages) -> Option<&Label> {
         Some(messages.get(self.message()?).label())
     }
 
-    /// Whether it differs from another action only in a detail. These come last among the actions of a state.
+    /// Whether this action is a minor variant of another: a single timer, or a kill within a step. Variants come last among the
+    /// actions of a state.
     pub(crate) fn is_variant(self) -> bool {
         matches!(self, Self::NextTimer(_)) || self.kills_in_step()
     }

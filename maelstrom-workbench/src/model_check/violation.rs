@@ -21,7 +21,7 @@ pub(crate) enum Violation {
 
 #[derive(Clone)]
 pub(crate) enum Defect {
-    /// With its name, if it is a node.
+    /// A participant has failed. The string is its name, if it is a node.
     Participant(Rc<Failure>, Option<String>),
     Property(Rc<PropertyViolation>),
     DuringRecovery(Box<Defect>),
@@ -82,7 +82,7 @@ impl fmt::Display for Defect {
     }
 }
 
-/// Writes a defect with its time after the first line, as further ones have advice.
+/// Writes a defect, with `time` appended to its first line, since further lines contain advice.
 fn write_with_time(f: &mut fmt::Formatter<'_>, defect: &Defect, time: &str) -> fmt::Result {
     let text = defect.to_string();
     let (headline, advice) = text.split_at(text.find('\n').unwrap_or(text.len()));

@@ -14,31 +14,33 @@ use crate::{
     harness::checker::format::count,
 };
 
-/// The default budget of a search.
+/// The default time budget of a search.
 const BUDGET: Duration = Duration::from_secs(60);
-/// The part of its time that is for smaller bounds, if the search can't finish. A default budget gets it in addition.
+/// The divisor that gives the share of a search's time which is reserved for smaller bounds, in case the search can't finish.
+/// With the default budget, this reserve is additional.
 const RESERVE_DIVISOR: u32 = 10;
 
-/// Each space of a search has a clone. Whichever thread is at work shows the progress of all.
+/// The deadline and the progress counters of a search. Each of its state spaces has a clone, and whichever thread is working
+/// prints the progress of all.
 #[derive(Clone)]
 pub(crate) struct Watch {
     deadline: Option<Deadline>,
     /// The end of the limit that the user has set.
     end_of_limit: Option<Deadline>,
-    /// Before this time no line is due, so no lock is needed.
+    /// The time before which no progress line is due, so that no lock is needed.
     quiet_until: Cell<AwakeInstant>,
     counters: Arc<SearchCounters>,
 }
 
 struct SearchCounters {
     lines: Mutex<ProgressLines>,
-    /// In all passes together.
+    /// The number of states in all passes together.
     states: AtomicUsize,
     walks: AtomicUsize,
 }
 
 impl Watch {
-    /// Begins a search, with the limit that the user has set, if any.
+    /// Creates the watch for a search, with the time limit that the user has set, if any.
     pub(super) fn new(start: AwakeInstant, limit: Option<Duration>) -> Self {
         let end_of_limit = limit.map(Deadline::set_by_user);
         let own_part = limit.map(|limit| limit.saturating_sub(limit / RESERVE_DIVISOR));
@@ -50,12 +52,12 @@ impl Watch {
         Self { deadline: Some(deadline), end_of_limit, quiet_until: Cell::new(start), counters }
     }
 
-    /// Begins a search that may be followed by another one, and so gets only a small part of the time.
+    /// Creates the watch for a search that may be followed by another one, and so gets only a small part of the time.
     pub(super) fn briefly(start: AwakeInstant, limit: Option<Duration>) -> Self {
         Self::new(start, limit.map(|limit| limit / RESERVE_DIVISOR)).in_reserve()
     }
 
-    /// Returns the watch for what follows a search that could not finish.
+    /// Returns the watch with the reserved time, for what follows a search that could not finish.
     pub(super) fn in_reserve(self) -> Self {
         let deadline = self.end_of_limit.unwrap_or_else(|| Deadline::by_default(BUDGET / RESERVE_DIVISOR));
         Self { deadline: Some(deadline), ..self }

@@ -27,7 +27,7 @@ use crate::{
 
 /// The maximum number of timers, or of tasks that continue at once, in one step.
 const MAX_CONTINUATIONS: u8 = 100;
-/// The time between two readings of the clock, so that no two steps see the same.
+/// The time by which a node's clock advances after a step that reads it, so that no two steps read the same time.
 const TICK: Duration = Duration::from_nanos(1);
 /// The time from a kill to the restart.
 const DOWNTIME: Duration = Duration::from_millis(1);
@@ -37,19 +37,19 @@ pub(crate) struct RunningNode {
     /// The parameters of the node's next start: what it has stored until now, and the epoch of its last
     /// start.
     next_start: NodeStart,
-    /// `None` unless it is a member.
+    /// The node's `init` request, or `None` if it is not a member.
     init: Option<Arc<str>>,
-    /// `None` before its start, and while it is down.
+    /// The running node, or `None` before its start and while it is down.
     node: Option<Box<dyn SimulatedNode>>,
-    /// The parts of the handshake that it has yet to answer.
+    /// The parts of the handshake that the node has yet to answer.
     unanswered: Vec<Stage>,
-    /// The time since its last start.
+    /// The time since the node's last start.
     now: Duration,
-    /// The seed of its last step, if that was not observed.
+    /// The random seed of the node's last step, if that step's use of the clock and of random numbers was not observed.
     seed: PinnedHash,
     report: StepReport,
     unreadable: Option<Unreadable>,
-    /// What the node could not read in its last step.
+    /// The data that the node could not deserialize in its last step.
     findings: Vec<Finding>,
     fired: Fired,
     changed_timers: Option<Vec<PendingTimer>>,
@@ -58,7 +58,7 @@ pub(crate) struct RunningNode {
     warnings: Vec<String>,
 }
 
-/// How a step begins.
+/// The identifying hash and the random outcome with which a step begins.
 #[derive(Clone, Copy)]
 struct Beginning {
     name: Digest,
@@ -170,7 +170,7 @@ impl RunningNode {
         self.start(beginning)
     }
 
-    /// Starts the node, if it is a member. One that runs already is killed.
+    /// Starts the node, if it is a member. If it is already running, it is killed first.
     fn start(&mut self, beginning: Beginning) -> io::Result<()> {
         let plan = Rc::clone(&self.plan);
         let is_first = self.next_start.restarts == 0;
@@ -211,7 +211,8 @@ impl RunningNode {
         }
     }
 
-    /// Starts the node, and repeats its inputs of a timed run. The messages that it sent then are known.
+    /// Starts the node, and replays the inputs that it had in a timed run. Its messages are discarded, since they are already
+    /// known from that run.
     fn resume(&mut self, past: &NodePast) -> io::Result<()> {
         // The node may have been upgraded while it was down.
         let version = self.plan.version;
@@ -240,7 +241,7 @@ impl RunningNode {
         Ok(())
     }
 
-    /// Looks for what the node could not read in a step. Fails if that is a bug.
+    /// Collects the data that the node could not deserialize in a step. Fails if that is a bug.
     fn watch(&mut self, event: StepInput<'_>, output: &Output) -> Result<(), Failure> {
         let Some(unreadable) = &mut self.unreadable else { return Ok(()) };
 
@@ -258,13 +259,13 @@ impl RunningNode {
         }
     }
 
-    /// Returns each timer, with the number of the start since which its id is unique.
+    /// Returns each pending timer's due time, its id, and the node's number of starts. Ids are unique only between two starts.
     fn timers_of_life(&self) -> Vec<(Duration, u64, u64)> {
         let timers = self.node.iter().flat_map(|node| node.pending_timers());
         timers.map(|(due, id)| (due, id, self.next_start.restarts.into())).collect()
     }
 
-    /// Returns its timers, unless they are the earlier ones, and no time has passed.
+    /// Returns the node's pending timers, or `None` if they equal the `earlier` ones and no time has passed.
     fn timers_since(&self, earlier: &[(Duration, u64, u64)]) -> Option<Vec<PendingTimer>> {
         let timers = self.timers_of_life();
         let pending = |timer @ (due, ..): &(Duration, u64, u64)| PendingTimer {
@@ -275,7 +276,7 @@ impl RunningNode {
         (timers != earlier || !self.report.elapsed.is_zero()).then(|| timers.iter().map(pending).collect())
     }
 
-    /// Whether something is due, which any step would run.
+    /// Whether a timer or a task is already due, so that any step would run it.
     fn is_busy(&self) -> bool {
         self.timer().is_some_and(|timer| timer.is_zero())
     }

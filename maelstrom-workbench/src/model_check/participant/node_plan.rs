@@ -14,7 +14,7 @@ use crate::{
     model_check::{NodeIndex, Setup},
 };
 
-/// The sender of the handshake. It is no participant, so the handshake takes no steps.
+/// The name of the client that sends the handshake. It is not a participant, so the handshake takes no steps.
 const HANDSHAKE_CLIENT: &str = "init";
 
 /// How to start one node. A search starts it again for most new steps, so its handshake is prepared once.
@@ -23,14 +23,14 @@ pub(crate) struct NodePlan {
     pub(super) index: NodeIndex,
     /// The names of all nodes and services.
     servers: Vec<String>,
-    /// `None` unless it is a member before the first step.
+    /// The node's `init` request, or `None` if it is not a member before the first step.
     pub(super) init: Option<Arc<str>>,
     pub(super) version: usize,
     /// Whether no timer will fire.
     pub(super) is_time_frozen: bool,
     set_up: Option<SetUpMessage>,
     accepted_replies: RefCell<BTreeMap<String, Stage>>,
-    /// All nodes share them.
+    /// The version of the node that last sent each message. All nodes share this table.
     pub(super) sender_versions: Rc<SenderVersions>,
 }
 
@@ -88,18 +88,19 @@ impl NodePlan {
         &self.setup.nodes()[self.index.index()]
     }
 
-    /// Returns the request that follows the `init` of its first start.
+    /// Returns the workload's set-up request that follows `init` on the node's first start, if there is one.
     pub(super) fn set_up(&self) -> Option<&NodeInput> {
         self.set_up.as_ref().map(|set_up| &set_up.input)
     }
 
-    /// Returns the parts of the handshake that it has to answer after a start.
+    /// Returns the parts of the handshake that the node has to answer after a start.
     pub(super) fn stages(&self, is_first: bool) -> Vec<Stage> {
         let set_up = self.set_up.as_ref().filter(|_| is_first).map(|set_up| set_up.stage);
         [Stage::Init].into_iter().chain(set_up).collect()
     }
 
-    /// Returns the part of the handshake that a message answers, if any.
+    /// Checks the destination of a message that the node sends, or its content if it is a handshake reply. Returns the part of
+    /// the handshake that it answers, if any.
     pub(super) fn check_message(&self, dest: &str, line: &str) -> Result<Option<Stage>, Failure> {
         if dest == HANDSHAKE_CLIENT {
             self.check_handshake_reply(line).map_err(Failure::Handshake)

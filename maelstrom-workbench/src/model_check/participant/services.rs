@@ -41,7 +41,8 @@ impl RunningServices {
         Self { services, outcomes: 1 }
     }
 
-    /// Each result of the service's draws is an outcome. Their bounds do not depend on each other.
+    /// Serves a request, with `outcome` selecting the results of the service's random draws. Each combination of results is an
+    /// outcome. The bounds of the draws do not depend on each other.
     fn serve(&mut self, request: &ServiceRequest<'_>, outcome: Outcome) -> Option<Served> {
         let dictation = match outcome {
             Outcome::STALEST => Dictation::Last,

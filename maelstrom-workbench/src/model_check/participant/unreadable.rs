@@ -11,14 +11,14 @@ use crate::{
     model_check::hashing::{Digest, FastMap},
 };
 
-/// The version that has last sent each message. It only serves texts, so it is no part of any state.
+/// The version of the node that last sent each message. It is only used in reports, so it is not part of any state.
 pub(crate) type SenderVersions = RefCell<FastMap<Digest, Peer>>;
 
-/// The watch of one node.
+/// Watches one node for data that it can't deserialize.
 pub(super) struct Unreadable(Watch);
 
 impl Unreadable {
-    /// Returns `None` if all nodes are alike.
+    /// Creates the watcher for a node. Returns `None` if all nodes have the same role and version, so that none is needed.
     pub(super) fn new(plan: &NodePlan) -> Option<Self> {
         Watch::is_needed(&plan.setup.test.config.layout).then(|| Self(Watch::new(plan.name())))
     }
@@ -28,7 +28,7 @@ impl Unreadable {
         self.0.started(&plan.setup.test.config.layout, version);
     }
 
-    /// Notes a message. If that is from a timed run, the version of its sender is unknown.
+    /// Records a message that the node has received. If the message is from a timed run, the version of its sender is unknown.
     pub(super) fn received(&mut self, plan: &NodePlan, line: &str) {
         self.0.received(line, |src| {
             let sender = plan.sender_versions.borrow().get(&Digest::of(line)).cloned();
@@ -47,7 +47,7 @@ impl Unreadable {
         plan.sender_versions.borrow_mut().extend(messages);
     }
 
-    /// Examines the output of a step.
+    /// Returns the deserialization failures that the messages and logs of a step reveal.
     pub(super) fn findings(&mut self, output: &Output) -> Vec<Finding> {
         let in_messages = output.messages().filter_map(|(_, line)| self.0.sent(line, Runtime::Ours));
         let mut findings: Vec<Finding> = in_messages.collect();

@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl TraceRecording {
-    /// Records the end of those faults of a timed prefix that still last, and whose kind passes.
+    /// Records the end of each fault of the timed prefix that is still active, and for whose kind `is_ended` returns true.
     pub(crate) fn end_faults(&mut self, is_ended: impl Fn(FaultKind) -> bool) {
         let mut lasting = Vec::new();
 

@@ -47,7 +47,7 @@ use crate::{
 const STEP_TIME: Duration = Duration::from_millis(1);
 const STALE_ANSWERS: &str = "a service gave the final operations its most stale answers, as it may";
 
-/// A run that grows step by step.
+/// A trace that is being recorded as a run, step by step.
 #[derive(Clone, Default)]
 pub(crate) struct TraceRecording {
     run: Run,
@@ -55,11 +55,11 @@ pub(crate) struct TraceRecording {
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
     keyed: KeyedOperations,
-    /// The requests with a key that have no reply yet. They are not in `open`.
+    /// The requests with an idempotency key that have no reply yet. They are not in `open`.
     attempts: Vec<MessageId>,
-    /// The client of each process. Two clients never share one, which would order their operations.
+    /// The client of each process. Two clients never share a process, since that would order their operations.
     owners: BTreeMap<u64, Address>,
-    /// Empty unless clients have sessions.
+    /// The state of each client's session. Empty unless clients have sessions.
     sessions: Vec<SessionSoFar>,
     statuses: BTreeMap<usize, StatusWatch>,
     line_buffer: String,
@@ -70,13 +70,13 @@ pub(crate) struct TraceRecording {
 struct SessionSoFar {
     client: ClientIndex,
     process: u64,
-    /// The index of its last invocation in the history.
+    /// The index of the client's last invocation in the history.
     invocation: usize,
     /// The client's requests and replies.
     events: Vec<MessageId>,
 }
 
-/// The parts of a state space that say what a message means.
+/// The parts of a state space that are needed to interpret a message id.
 #[derive(Clone, Copy)]
 struct Context<'s> {
     setup: &'s Rc<Setup>,
@@ -147,7 +147,7 @@ impl TraceRecording {
         }
     }
 
-    /// Records what is wrong, unless the checker will tell it from the history.
+    /// Records a violation as a problem of the run, unless the checker will find it in the history.
     pub(super) fn add_violation(&mut self, violation: &Violation) {
         match violation {
             Violation::History { has_stale_answers } => {
@@ -257,7 +257,7 @@ impl TraceRecording {
         }
     }
 
-    /// Records a node at which only time has passed.
+    /// Records the status of a node at which only time has passed, and its state if that has changed.
     fn add_state_if_changed(&mut self, node: usize, shown: &Shown) {
         let last = self.run.states.iter().rfind(|state| state.node == node);
         let state = shown.state.clone().filter(|text| last.is_none_or(|last| last.text != *text));
@@ -280,7 +280,7 @@ impl TraceRecording {
         }
     }
 
-    /// Returns the cause of the messages that are sent in the step.
+    /// Records an action. Returns the cause to record for the messages that are sent in its step.
     fn add_action(&mut self, context: Context<'_>, action: Action) -> Option<Cause> {
         match action {
             Action::Request(request) | Action::Deliver(request)
@@ -328,7 +328,8 @@ impl TraceRecording {
         }
     }
 
-    /// The operation of a local client begins only when something happens to its request.
+    /// Records the invocation of a client's request, unless it was already sent. The operation of a local client begins only when
+    /// something happens to its request.
     fn invoke_if_unsent(&mut self, context: Context<'_>, message: MessageId) {
         let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
         if context.messages.get(message).src.is_client() && !is_sent {
@@ -496,7 +497,7 @@ impl TraceRecording {
         }
     }
 
-    /// Returns a client's process at a node, and adds a place for it among the run's clients.
+    /// Returns a process for a client at a node, and raises the run's concurrency to include that process.
     fn begin_process(&mut self, context: Context<'_>, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);
@@ -537,7 +538,7 @@ impl TraceRecording {
         self.recorder().complete(process, &op_of(request), completion, Further::new());
     }
 
-    /// Ends the attempt that waits for this message, if one does.
+    /// Ends the attempt of a request with an idempotency key that `reply` answers, if there is one.
     fn end_attempt(&mut self, context: Context<'_>, reply: &Message) {
         let is_answered = |request: &MessageId| reply.is_reply_to(context.messages.get(*request));
         let Some(position) = self.attempts.iter().position(is_answered) else { return };
@@ -603,7 +604,7 @@ fn op_of(request: &Message) -> Cow<'_, Op> {
     }
 }
 
-/// Like [`keep_last`], but a node that has been idle since keeps the state that it still has.
+/// Like [`keep_last`], but also keeps each node's last state among the dropped ones, since an idle node still has that state.
 fn keep_last_states(states: &mut Vec<NodeState>, kept: usize) {
     if states.len() < 2 * kept {
         return;

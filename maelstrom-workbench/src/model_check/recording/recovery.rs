@@ -22,15 +22,16 @@ use crate::{
 /// The number of steps whose states a report shows of the beginning of a recovery, and again of its end.
 const SHOWN_STEPS: usize = 1_000;
 
-/// What a report says about a step of a recovery.
+/// A step of a recovery, with the data that a report needs.
 pub(crate) struct RecoveryStep {
-    /// Since the beginning of the recovery.
+    /// The time since the beginning of the recovery.
     pub(crate) time: Duration,
     pub(crate) action: Action,
     pub(crate) sent: Vec<MessageId>,
     /// The messages that were lost because their receiver had stopped.
     pub(crate) dropped: Vec<MessageId>,
-    /// The node that made the step, after it. Of the [omitted](Self::omitted) steps, only each node's last one needs it.
+    /// The state and status of the acting node after the step. Of the [omitted](Self::omitted) steps, only each node's last one
+    /// needs them.
     pub(crate) shown: Option<Shown>,
 }
 
@@ -42,7 +43,7 @@ impl RecoveryStep {
 }
 
 impl TraceRecording {
-    /// Returns the times that the steps have got.
+    /// Records the steps of a recovery. Returns the time that each step was given in the run.
     pub(crate) fn add_recovery(
         &mut self,
         setup: &Rc<Setup>,
@@ -77,7 +78,8 @@ impl TraceRecording {
         self.run.recovery_start
     }
 
-    /// The beginning has a time of its own, so that no step seems to be on the wrong side of it.
+    /// Records the beginning of the recovery, and returns its time. No step shares that time, so that each is clearly before or
+    /// after it.
     fn begin_recovery(&mut self) -> Duration {
         self.run.duration += STEP_TIME;
         *self.run.recovery_start.insert(self.run.duration)
@@ -95,8 +97,8 @@ impl TraceRecording {
         }
     }
 
-    /// A checker has to see the whole time to recover before the first final operation, though earlier steps were given more time than
-    /// they took.
+    /// Returns the earliest time at which an action may be recorded. Only the first final operation is delayed: a checker has to
+    /// see the whole recovery time before it, although earlier steps were given more time than they took.
     fn earliest_time(&self, context: Context<'_>, action: Action) -> Duration {
         let op = action.message().and_then(|message| context.messages.get(message).op.as_ref());
         let entries = self.run.history.operations();

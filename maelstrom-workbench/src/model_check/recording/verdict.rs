@@ -29,7 +29,7 @@ pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
         .extend(problem.map(|text| Diagnostic::new(DiagnosticKind::WrongReply, text).at(run.duration)));
 }
 
-/// Returns why a checked trace that is not invalid is not valid either, however it goes on.
+/// Returns the evidence that a checked trace lacks to be valid, if no continuation of the trace could supply it.
 pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
     let entries = run.history.operations();
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
@@ -43,7 +43,8 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
     gap(setup, run, Verdict::Unknown).or_else(|| Some(unknown?.explanation()?.to_owned()))
 }
 
-/// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
+/// Returns why a replayed trace is not valid, although nothing in it failed. Unlike in a search, no other trace can supply the
+/// missing evidence.
 pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Option<String> {
     // Properties are checked after each step, so a trace such as that of an election needs no clients.
     let has_properties = setup.properties.iter().any(|property| property.when != When::Assumed)
@@ -62,7 +63,7 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Optio
     Some(unknown.explanation().unwrap_or("the checker can't decide this trace").to_owned())
 }
 
-/// Describes the first gap with this verdict that no further step could close.
+/// Describes the first gap in a run's evidence that leads to `verdict`, and that no further step could close.
 fn gap(setup: &Setup, run: &Run, verdict: Verdict) -> Option<String> {
     let history = &run.history;
     if !matches!(setup.oracle, Oracle::EveryHistory) {

@@ -26,10 +26,11 @@ use crate::model_check::{
 
 /// The number of states that the search without merging may find for each step that it may execute.
 const STATES_PER_STEP: usize = 10;
-/// Exact fingerprints get this part of the probes, for what they can't cover, such as channels between tasks.
+/// The divisor of the audit's budget of steps if fingerprints are exact. Such fingerprints are still probed for what they can't
+/// cover, such as channels between tasks.
 const EXACT_DIVISOR: usize = 30;
 
-/// Audits the merges of a pass. Returns it with the evidence, or the one that replaces it.
+/// Audits the merged states of a pass. Returns the pass with the audit's evidence, or a pass without merging that replaces it.
 pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
     if pass.space.servers.nodes.iter().all(|table| table.merges() == 0) {
         return Ok(pass);
@@ -81,7 +82,7 @@ fn types_merged_by_debug(space: &StateSpace) -> String {
     space.setup.describe_types(&types.map(String::as_str).collect(), " and ")
 }
 
-/// Returns the same search without merging, if that is decided soon.
+/// Repeats a search without merging states. Returns the new pass if it reaches a verdict within the audit's budget.
 fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
     let steps = merged.space.setup.audit_steps;
     let plan =
@@ -109,7 +110,8 @@ fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
     Some(unmerged)
 }
 
-/// Probes merges for some steps, and if `is_thorough` until all were taken. Returns how many were.
+/// Probes merged states for about `steps` steps, and if `is_thorough` until all merges were tested. Returns the number of tested
+/// merges.
 fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usize, HiddenState> {
     let steps_per_node = steps / space.servers.nodes.len();
     let mut taken = 0;
@@ -133,7 +135,8 @@ fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usiz
     if space.servers.has_observed(|node| node.has_diverged) { Err(HiddenState) } else { Ok(taken) }
 }
 
-/// Makes random walks, the longest scripts first. They see hidden state that only a property reads.
+/// Makes random walks for about `steps` steps, the longest scripts first, and returns a counterexample if one fails. Walks see
+/// hidden state that only a property reads.
 fn walk(space: &mut StateSpace, steps: usize) -> Option<FailingOrder> {
     const WALKS_PER_TURN: u64 = 10;
 

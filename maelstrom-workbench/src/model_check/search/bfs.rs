@@ -11,10 +11,10 @@ use crate::model_check::{
     violation::Violation,
 };
 
-/// The number of states between two looks at the clock, while all their steps are known.
+/// The number of states that are expanded between two checks of the deadline, while all their steps are cached.
 const STATES_PER_POLL: usize = 16;
 
-/// The position of an action has 16 bits.
+/// The maximum number of actions in one state. An action's position is stored in 16 bits.
 const MAX_ACTIONS: usize = u16::MAX as usize;
 
 /// A search that can be paused and continued.
@@ -25,16 +25,16 @@ pub(super) struct Bfs {
     parents: Vec<Parent>,
     frontier: Frontier,
     next_frontier: Frontier,
-    /// The states of the next frontier, if the ends of traces are checked.
+    /// The hashes of the states in `next_frontier`, if the ends of traces are checked.
     next_digests: FastSet<Digest>,
     /// The number of states whose successors are known.
     expanded: usize,
-    /// The number of states that the progress includes.
+    /// The number of states that have been added to the progress counter.
     reported: usize,
     /// The length of the shortest path to the last state.
     pub(super) depth: usize,
     pub(super) is_complete: bool,
-    /// Whether the counterexample has no more steps than its depth.
+    /// Whether the counterexample has no more steps than the depth at which it was found, and so is a shortest one.
     pub(super) is_path_shortest: bool,
     /// The path to the first state whose end lacked evidence.
     pub(super) lacks_evidence: Option<Vec<Choice>>,
@@ -43,14 +43,14 @@ pub(super) struct Bfs {
 #[derive(Clone, Copy)]
 struct Parent {
     state: StateId,
-    /// The position among the actions in that state.
+    /// The position of the chosen action among the actions in the parent state.
     action: u16,
     outcome: Outcome,
 }
 
 #[derive(Default)]
 struct Path {
-    /// One for each depth.
+    /// The choices that the search made, one for each depth.
     chosen: Vec<Choice>,
     /// The chosen steps, and the deliveries of inert messages.
     all: Vec<Choice>,
@@ -63,12 +63,13 @@ struct Scratch {
     successor: State,
 }
 
-/// Which deliveries of a state lead on. Those of stranded messages need not happen.
+/// Whether the deliveries in a state lead to further states. Stranded messages, whose receiver has stopped since they were sent,
+/// count separately, since they need not arrive.
 #[derive(Default)]
 struct Onward {
     /// Whether a message that is not stranded has an effect.
     has_effect: bool,
-    /// Whether such a message leads to the next depth. Only known if the end of the trace is checked.
+    /// Whether a message that is not stranded leads to a state at the next depth. Only known if the end of the trace is checked.
     goes_deeper: bool,
     stranded_goes_deeper: bool,
 }
@@ -101,7 +102,7 @@ impl Bfs {
         self.parents.len() + 1
     }
 
-    /// Searches until it has found a violation, this many states or all of them, or until it should stop.
+    /// Searches until it has found a violation, `max_states` states or all states, or until `should_stop` returns true.
     pub(super) fn run(
         &mut self,
         space: &mut StateSpace,
@@ -281,8 +282,8 @@ impl Bfs {
         Ok(())
     }
 
-    /// Checks the end of the trace in which all stranded messages are lost. Other states stand for those in which some
-    /// have arrived.
+    /// Checks the end of the trace in which all stranded messages are lost. Other states cover the traces in which some of them
+    /// arrive.
     fn check_end_after_losses(
         &mut self,
         space: &mut StateSpace,
@@ -299,7 +300,7 @@ impl Bfs {
         if losses.is_empty() { Ok(()) } else { self.check_end(space, &state, id, &losses) }
     }
 
-    /// Checks the end of a trace in a state, to which some `last` choices lead from the one with this id.
+    /// Checks the end of a trace in `state`, which the choices `last` reach from the state `id`.
     fn check_end(
         &mut self,
         space: &mut StateSpace,
@@ -325,7 +326,8 @@ impl Bfs {
         Ok(())
     }
 
-    /// Leaves out the deliveries of inert messages, unless the failure needs them out of the way, as a timeout does.
+    /// Builds the counterexample for a failing path. Leaves out the deliveries of inert messages, unless the failure needs them
+    /// to be gone, as a timeout does.
     fn counterexample(&mut self, space: &mut StateSpace, path: Path, violation: Violation) -> Counterexample {
         self.is_path_shortest = path.chosen == path.all || space.walk(follow(&path.chosen)).is_some();
 

@@ -13,9 +13,9 @@ use crate::{
     },
 };
 
-/// By this much a clock may be behind the others without counting as drift. Nodes never start at the very same time.
+/// The time by which a node's clock may lag behind the others without counting as drift. Nodes never start at the very same time.
 const CLOCK_LAG: Duration = Duration::from_micros(1);
-/// The number of timers of a trace that are tried to be left out, in all combinations.
+/// The maximum number of a trace's last timers that are left out, in all combinations, when it is tried with one shared clock.
 const MAX_OPTIONAL_TIMERS: usize = 5;
 /// How often a trace is run before a claim rests on its outcome. Nodes that pass or fail by chance then seem to need
 /// drifting clocks at most once in 4¹⁰ times.
@@ -40,7 +40,7 @@ pub(super) fn trace_of(space: &mut StateSpace, choices: &[Choice]) -> Trace {
     without_limits(space, |space| record(space, choices).0)
 }
 
-/// Whether a counterexample fails in the same way when a user replays it. Then no id of a request is used twice.
+/// Whether a counterexample fails in the same way when a user replays it. Unlike a search, a replay never reuses a request id.
 pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
     let trace = failure.trace();
     let setup = |bounds| (plan.create_setup)(bounds, trace.origin.as_slice());

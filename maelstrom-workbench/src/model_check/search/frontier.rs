@@ -38,7 +38,7 @@ impl Frontier {
         self.headers.read == self.headers.items.len()
     }
 
-    /// Keeps the allocations for the next depth.
+    /// Removes all states, but keeps the allocations for the next depth.
     pub(super) fn clear(&mut self) {
         self.headers.clear();
         self.nodes.clear();
@@ -63,7 +63,8 @@ impl Frontier {
         self.in_flight.items.extend_from_slice(&state.in_flight);
     }
 
-    /// Overwrites a state of the same cluster with the oldest one. The queue must not be empty.
+    /// Removes the oldest state from the queue, and writes it into `state`, which must be of the same cluster. The queue must not
+    /// be empty.
     pub(super) fn pop_into(&mut self, state: &mut State) {
         let header = self.headers.take(1)[0];
         state.history = header.history;

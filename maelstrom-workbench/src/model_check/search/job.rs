@@ -22,25 +22,26 @@ use crate::{
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
 const STATES_IN_FIRST_ROUND: usize = 50_000;
-/// Walks get a step for this many states. Their steps are slower, and must not hold up a search that may yet finish.
+/// The number of searched states for which random walks get one step. Their steps are slower, and must not hold up a search that
+/// may yet finish.
 const STATES_PER_STEP: usize = 16;
 /// The number of searched states for which walks get one step, once the search has reached its limit of
 /// states.
 const STATES_PER_LAST_STEP: usize = 4;
 
-/// The search of one set of scripts, as both threads see it.
+/// The search of one set of client scripts, shared by the breadth-first thread and the random-walk thread.
 pub(super) struct Job<'p> {
     pub(super) plan: Plan<'p>,
     /// The job's position among the jobs of its pass, so that each job makes different random walks.
     pub(super) number: u64,
-    /// The [scripts](crate::model_check::Setup::scripts) that its walks take in turn: its own, and then the others that are not
-    /// complete. Otherwise a search that can't finish would never leave the first.
+    /// The [scripts](crate::model_check::Setup::scripts) that the job's random walks use in turn: its own, and then the others
+    /// whose search is not complete. Otherwise a search that can't finish would only ever try the first.
     pub(super) walked_scripts: Vec<usize>,
     pub(super) start_outcomes: Vec<Outcome>,
     pub(super) max_states: usize,
-    /// Unlike `max_states`, it changes no round: the job only stops there.
+    /// The number of states at which the job stops. Unlike `max_states`, it does not affect the rounds before that.
     pub(super) cutoff: usize,
-    /// `None` if there are to be no walks at all.
+    /// The minimum number of random walks, or `None` if there are to be no walks at all.
     pub(super) min_walks: Option<u64>,
     pub(super) has_walk_failed: AtomicBool,
 }
@@ -57,7 +58,7 @@ pub(super) struct Findings {
 }
 
 impl Job<'_> {
-    /// Searches in a space that has its scripts.
+    /// Runs the job in a state space into which its scripts have been loaded.
     pub(super) fn run(&self, space: &mut StateSpace) -> Findings {
         space.rules.start_outcomes.clone_from(&self.start_outcomes);
         thread::scope(|scope| self.run_rounds(space, scope))
@@ -139,7 +140,8 @@ impl Findings {
         self.doubt = self.doubt.take().or(doubt);
     }
 
-    /// Repeats the search's counterexample in an uncached run. It passes only if states were merged that differ.
+    /// Repeats the search's counterexample in an uncached run, and stores the failure. That run passes only if the search has
+    /// merged states that differ.
     fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample, is_shortest: bool) {
         // Without the key of a call, the model's replies mean nothing.
         let is_about_history = matches!(counterexample.violation, Violation::History { .. });

@@ -31,7 +31,7 @@ use crate::{
     model_check::{doubt, trace::Origin},
 };
 
-/// What is searched.
+/// The inputs of a search: how to create its setup, its client scripts and its bounds.
 #[derive(Clone, Copy)]
 pub(crate) struct Plan<'p> {
     /// Creates a setup with scripts of these origins. Nodes can't be sent between threads, so each thread needs
@@ -39,12 +39,12 @@ pub(crate) struct Plan<'p> {
     pub(crate) create_setup: &'p (dyn Fn(Bounds, &[Origin]) -> Setup + Sync),
     pub(crate) origins: &'p [Origin],
     pub(crate) bounds: Bounds,
-    /// The number of states after which the search is cut off. Unlike the bound on states, it is not divided among the scripts, so the
-    /// search is the beginning of the one without it.
+    /// The number of states after which the search is cut off. Unlike the bound on states, it is not divided among the scripts,
+    /// so the search is a prefix of the same search without a cutoff.
     pub(crate) cutoff: Option<usize>,
 }
 
-/// What a pass has wrongly taken to make no difference.
+/// What a pass has wrongly assumed to be irrelevant, so that the search has to be repeated.
 enum Difference {
     Clocks,
     /// A node distinguishes requests by their ids.
@@ -86,7 +86,7 @@ fn search(plan: Plan<'_>, watch: &Watch) -> Exploration {
     search_within(plan, &Limits { watch: Some(watch.clone()), steps: None, has_walks: true })
 }
 
-/// Makes passes until one has assumed nothing wrong.
+/// Repeats the search, with less merging or fewer reductions each time, until no assumption of a pass turns out to be wrong.
 fn search_within(mut plan: Plan<'_>, limits: &Limits) -> Exploration {
     // Each further pass gives up one assumption for good, so there are only a few.
     let mut merging = Merging::IgnoringClocks;
@@ -120,8 +120,8 @@ fn search_within(mut plan: Plan<'_>, limits: &Limits) -> Exploration {
     witness.filter(|_| pass.result.failure.is_none()).unwrap_or_else(|| pass.into_result())
 }
 
-/// Returns the result of a pass that has found a counterexample, but may have missed a shorter one. The next pass may not
-/// get as far.
+/// Returns the result of a pass that has found a counterexample although one of its reductions was refuted. A shorter
+/// counterexample may exist, but the next pass may not get as far.
 fn witness_despite_refutation(pass: &Pass<'_>) -> Option<Exploration> {
     pass.space.refutation()?;
     let mut result = pass.result.clone();
@@ -183,7 +183,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     Ok(pass)
 }
 
-/// Says why states were kept apart, if any were, and how to have fewer.
+/// Explains why some states could not be merged, if so, and how the user can reduce the number of states.
 fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
     let setup = &pass.space.setup;
     let all_types = setup.node_types();

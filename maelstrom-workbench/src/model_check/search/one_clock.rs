@@ -6,16 +6,16 @@
 use super::{Plan, search, search_within};
 use crate::model_check::{Bounds, Exploration, state_space::Limits, watch::Watch};
 
-/// A search for the same failure may visit this many times the states of the first search, and at least
+/// The factor by which a search for the same failure with one clock may exceed the states of the first search. It gets at least
 /// `MIN_STATES`.
 const STATES_PER_STATE: usize = 10;
 const MIN_STATES: usize = 100_000;
 
-/// The minimum budget of states, and of executed steps, for the second search after a pass. Otherwise it gets
-/// as many as the first search has used.
+/// The minimum budget of states, and of executed steps, for the second search if the first found no counterexample. Above it, the
+/// second search gets as many as the first has used.
 const MIN_WORK: usize = 10_000;
 
-/// Adds what a search with one clock shows, if that can be anything new.
+/// Runs a second search with one shared clock if that could show anything new, and adds its findings to the result.
 pub(super) fn add(mut result: Exploration, plan: Plan<'_>, watch: Watch) -> Exploration {
     let bounds = plan.bounds.synchronized_clocks();
 

@@ -26,15 +26,15 @@ pub(super) struct Pass<'p> {
     pub(super) plan: Plan<'p>,
     pub(super) space: StateSpace,
     pub(super) result: Exploration,
-    /// What a complete search of one set of scripts has lacked.
+    /// The diagnostic for a client whose scenario has ended in no trace, if there is one.
     unfinished_client: Option<Diagnostic>,
     domain: EnumeratedOperations,
-    /// The number of initial states.
+    /// The number of jobs in the pass, one for each initial state.
     jobs: usize,
 }
 
 impl<'p> Pass<'p> {
-    /// Searches up to the first counterexample.
+    /// Runs a pass over all client scripts, up to the first counterexample.
     pub(super) fn run(plan: Plan<'p>, merging: Merging, reductions: Reductions, limits: Limits) -> Self {
         let setup = Rc::new(plan.setup());
         let result = Exploration::of_search(setup.name(), setup.bounds);
@@ -52,7 +52,7 @@ impl<'p> Pass<'p> {
         pass
     }
 
-    /// Returns the result, with what it lacks and what it covers.
+    /// Returns the pass's result, with its missing evidence, its warnings and its coverage.
     pub(super) fn into_result(self) -> Exploration {
         let Self { mut space, mut result, unfinished_client, domain, jobs, .. } = self;
 
@@ -228,7 +228,7 @@ impl<'p> Pass<'p> {
     }
 }
 
-/// Returns the combination with this number of each node's outcomes.
+/// Decodes `number` into one outcome for each node's start. `counts` has the number of outcomes of each node.
 fn outcomes_of_start(mut number: usize, counts: &[u16]) -> Vec<Outcome> {
     let outcome = |count: &u16| {
         let digit = number % usize::from(*count);

@@ -16,7 +16,7 @@ use crate::{
 };
 
 const MAX_STEPS_PER_WALK: usize = 300;
-/// The mean number of steps after which something else is starved.
+/// The mean number of steps after which a walk picks another node or link whose messages are starved.
 const MEAN_STARVATION_STEPS: u64 = 12;
 
 // How likely choices are, relative to each other.
@@ -26,7 +26,7 @@ const REQUEST_WEIGHT: u64 = 200;
 const ENUMERATED_WEIGHT: u64 = 2 * REQUEST_WEIGHT;
 const TIMER_WEIGHT: u64 = 150;
 const FAULT_WEIGHT: u64 = 20;
-/// Each delivery and each timer has such a variant.
+/// The weight of a kill within a step. It is low, since each delivery and each timer has such a variant.
 const KILL_IN_STEP_WEIGHT: u64 = 5;
 const STARVED_WEIGHT: u64 = 1;
 
@@ -55,7 +55,7 @@ impl RandomWalks {
         Self { random: Streams::new(seed).stream("walks"), made: WalkCount::default() }
     }
 
-    /// Walks up to the goal or the limits. Returns the first walk that fails, shrunk.
+    /// Makes random walks until `goal` or a limit is reached. Returns the first walk that fails, shrunk.
     ///
     /// Starts and recoveries count towards the steps of the goal, since they can take most of the time.
     pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
@@ -122,7 +122,8 @@ impl RandomWalks {
         *chosen.expect("the number is below the sum of all weights")
     }
 
-    /// How many outcomes an action has is known only afterwards, so this may be any larger number.
+    /// Picks a random outcome for an action. The action's number of outcomes is known only after it is applied, so the result may
+    /// exceed that number.
     fn outcome_of(&mut self, space: &StateSpace, action: Action) -> Outcome {
         let outcomes = match action.actor(&space.messages) {
             Some(Address::Services) => Outcome::MAX_COUNT,

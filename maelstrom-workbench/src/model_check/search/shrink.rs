@@ -28,7 +28,7 @@ struct Path {
 struct TriedChoice {
     choice: Choice,
     position: usize,
-    /// A message is recognised by where it was sent, since its fields change with earlier steps.
+    /// The step at which the choice's message was sent. That identifies a message, since its fields change with earlier steps.
     sent_at: Option<SentAt>,
 }
 
@@ -58,7 +58,7 @@ struct Similarity {
 #[derive(Default)]
 struct Attempt {
     steps: Vec<TriedChoice>,
-    /// What the plan had for each of these steps.
+    /// The planned step behind each of `steps`.
     planned: Vec<Planned>,
     sent_at: FastMap<MessageId, SentAt>,
 }
@@ -72,7 +72,7 @@ pub(super) fn follow(choices: &[Choice]) -> impl FnMut(&StateSpace, &[Action]) -
     move |space, actions| attempt.choose(space, actions, &mut plan, &mut random)
 }
 
-/// Returns a counterexample that is at most as long.
+/// Shrinks a counterexample. The result is at most as long as the original.
 pub(super) fn shrink(
     space: &mut StateSpace,
     original: Counterexample,
@@ -241,7 +241,7 @@ impl Attempt {
         self.sent_at.get(&action.message()?).copied()
     }
 
-    /// Translates a place in this run into the path from which the plan was made.
+    /// Maps a step of this attempt to the corresponding step of the path from which the plan was made.
     fn in_earlier_path(&self, sent_at: SentAt) -> Option<SentAt> {
         let SentAt::TriedChoice(position) = sent_at else { return Some(SentAt::Start) };
 

@@ -4,7 +4,8 @@
 use super::{Plan, search};
 use crate::model_check::{Bounds, Exploration, trace::Origin, watch::Watch};
 
-/// Adds these bounds to the result of the whole plan. A counterexample within them replaces it.
+/// Searches within increasing smaller bounds, and records the greatest completed ones in the result of the `whole` search. A
+/// counterexample within them replaces that result.
 pub(super) fn add(mut whole: Exploration, plan: Plan<'_>, watch: &Watch) -> Exploration {
     let setup = plan.setup();
 
@@ -30,7 +31,7 @@ pub(super) fn add(mut whole: Exploration, plan: Plan<'_>, watch: &Watch) -> Expl
     whole
 }
 
-/// Returns the bounds from the least up to just below the `whole` ones. Each raises another number by one, in turn.
+/// Returns increasing bounds, from the least up to just below `whole`. Each raises one number by one, and the numbers take turns.
 fn ladder(whole: Bounds, has_operations: bool) -> Vec<Bounds> {
     let operations = if has_operations { u8::try_from(whole.operations).unwrap_or(u8::MAX) } else { 1 };
     let mut goal = vec![operations, whole.timers, whole.kills, whole.losses, whole.duplicates];
@@ -49,7 +50,7 @@ fn ladder(whole: Bounds, has_operations: bool) -> Vec<Bounds> {
     rungs
 }
 
-/// A change whose bound the test has not set keeps its default.
+/// Returns `whole` with its bounds replaced by `numbers`. A node change whose bound the test has not set keeps its default.
 fn with_numbers(whole: Bounds, numbers: &[u8]) -> Bounds {
     let &[operations, timers, kills, losses, duplicates, ref changes @ ..] = numbers else {
         unreachable!("there is a number for each bound")

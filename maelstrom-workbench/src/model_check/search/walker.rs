@@ -35,7 +35,7 @@ pub(super) struct Walker {
 }
 
 pub(super) struct Round {
-    /// In all rounds together.
+    /// The walks and steps of all rounds so far.
     pub(super) walked: WalkCount,
     pub(super) failure: Option<FailingOrder>,
     pub(super) doubt: Option<Diagnostic>,
@@ -52,7 +52,7 @@ impl Walker {
         Self { goals, rounds }
     }
 
-    /// Lets it walk until all rounds together have reached the goal.
+    /// Starts a round, in which the thread walks until all rounds together have reached `goal`.
     pub(super) fn begin_round(&self, goal: WalkCount) {
         self.goals.send((goal, WorkTime::now())).expect("the walker waits for the next round");
     }

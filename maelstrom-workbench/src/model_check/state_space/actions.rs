@@ -83,7 +83,8 @@ impl StateSpace {
         }
     }
 
-    /// Whether a client stops waiting before any node does something by itself. Clients wait for the handshake.
+    /// Whether a call times out before any node's next timer fires. That is never so while a node is starting, since clients wait
+    /// for the handshake.
     fn ends_before_timers(&mut self, state: &State, call: OpenCall) -> bool {
         let next_timer = self.next_timers(state).min();
         let call_timeout = self.clients.call_timeout(state, call, &self.messages);
@@ -168,7 +169,8 @@ impl StateSpace {
         }
     }
 
-    /// Whether some end of a trace would be missed without an action that is ignored. It `may_draw` another outcome.
+    /// Whether the search would miss some end of a trace if it skipped this ignored action. `may_draw` says whether the action
+    /// has other random outcomes.
     ///
     /// The search leaves ignored messages in flight, which saves a state for each subset of them. Every step that could follow
     /// their delivery is still possible, so no invariant is missed. The end of a trace is another matter: a message

@@ -36,7 +36,8 @@ impl StateSpace {
         self.check_participants(state)
     }
 
-    /// Whether the test declares that no run gets to this state. Then nothing is checked in it, and nothing follows it.
+    /// Whether a state violates an assumption of the test or its bound on delays, so that no run reaches it. Nothing is checked
+    /// in such a state, and it has no successors.
     #[inline]
     pub(crate) fn is_ruled_out(&self, state: &State) -> bool {
         state.delays == DelaysId::EXCEEDED || self.properties.broken_assumption(state).is_some()
@@ -105,8 +106,8 @@ impl StateSpace {
         self.recover_and_check(state, ReportedBy::ThisTrace, Some(log))
     }
 
-    /// Returns the limit that the search has reached, or else what the histories or the properties have needed that a
-    /// search does not have.
+    /// Returns a diagnostic if the search has reached a limit, or if the histories or the properties need something that a search
+    /// can't provide, such as time.
     pub(crate) fn doubt_about_test(&self) -> Option<Diagnostic> {
         let limit = self.pruning.reached_limit.as_ref().map(doubt::limit);
         let untimed = self.properties.monitor.lacking_time();
@@ -135,7 +136,8 @@ impl StateSpace {
         if is_excused { interrupted } else { whole }
     }
 
-    /// Checks a recorded trace that goes no further. If a person's operations decide nothing, final reads do.
+    /// Checks a recorded trace that has ended. If the user's operations leave the verdict unknown, adds a recovery and final
+    /// reads to decide it.
     pub(crate) fn ended_run(&mut self, recording: TraceRecording, state: &State) -> Run {
         let run = self.checked_run(recording.clone(), state);
 

@@ -26,7 +26,8 @@ use crate::model_check::{
 
 /// The time that the messages of a step may wait for the disk.
 const MAX_SYNC_TIME: Duration = Duration::from_millis(4);
-/// A chain of messages is followed for this many hops, so that long timers do not keep states apart.
+/// The maximum number of hops for which a timer waits for a chain of messages, so that long timers do not keep states from being
+/// merged.
 const MAX_HOPS: u32 = 64;
 
 /// The table of [`Waits`].
@@ -37,10 +38,10 @@ pub(super) struct Delays {
     ids: FastMap<Digest, DelaysId>,
 }
 
-/// What time has to wait for in a state.
+/// The messages that have to arrive in a state before timers fire or the clock advances.
 #[derive(Clone, Default, Hash)]
 struct Waits {
-    /// By node, in the order in which that lists its timers.
+    /// The timers of each node, in the order in which the node lists them.
     timers: Vec<Vec<Timer>>,
     /// With one clock, the messages whose latest arrival is known, each with the time until then.
     arrivals: Vec<(MessageId, Duration)>,
@@ -48,10 +49,11 @@ struct Waits {
 
 #[derive(Clone, Hash)]
 struct Timer {
-    /// By the clock of its node.
+    /// The time until the timer fires, by the clock of its node.
     remaining: Duration,
     is_exact: bool,
-    /// The messages that arrive before it fires, each with the time that is then left at least.
+    /// The messages that must arrive before the timer fires, each with the minimum time that is left on the timer after its
+    /// arrival.
     awaited: Vec<(MessageId, Duration)>,
 }
 
@@ -60,7 +62,7 @@ pub(super) struct DelayedStep {
     pub(super) server: Address,
     pub(super) cause: Cause,
     pub(super) step: LocalStep,
-    /// The number of messages that were in flight before it had sent any.
+    /// The number of messages that were in flight before the step sent any.
     pub(super) earlier_messages: usize,
 }
 
@@ -111,7 +113,8 @@ impl Waits {
         }
     }
 
-    /// Lets each timer await the messages of a step too. The step is no later than any message that the timer still awaits, or that it delivers.
+    /// Makes the timers wait for the messages that a step has `sent`, too. The step happens no later than the arrival of any
+    /// message that a timer still awaits, including the `delivered` one.
     fn await_step(&mut self, delivered: Option<MessageId>, sent: &[MessageId], hop: Duration) {
         for awaited in self.timers.iter_mut().flatten().map(|timer| &mut timer.awaited) {
             let Some(left) = awaited.iter().map(|(_, left)| *left).max() else { continue };
@@ -124,7 +127,8 @@ impl Waits {
         }
     }
 
-    /// Lets the messages that a delivery has caused take its place, one `hop` later. Returns whether its latest arrival was known.
+    /// Replaces the latest arrival time of a `delivered` message by those of the messages that it has `caused`, one `hop` later.
+    /// Returns whether its latest arrival was known.
     fn pass_on(&mut self, delivered: MessageId, caused: &[MessageId], hop: Duration) -> bool {
         let position = self.arrivals.iter().position(|(message, _)| *message == delivered);
         let Some((_, latest)) = position.map(|position| self.arrivals.remove(position)) else { return false };
@@ -163,7 +167,7 @@ impl StateSpace {
         }
     }
 
-    /// Whether time waits for a message, so that its delivery matters even if its receiver ignores it.
+    /// Whether a timer or the clock waits for a message, so that its delivery matters even if its receiver ignores it.
     #[inline]
     pub(super) fn is_awaited_by_timer(&self, state: &State, message: MessageId) -> bool {
         self.waits(state).is_some_and(|waits| {
@@ -181,7 +185,7 @@ impl StateSpace {
         self.set_waits(state, waits);
     }
 
-    /// Notes a part of a [jump](super::jumps) of the one clock.
+    /// Subtracts `time`, a part of a [jump](super::jumps) of the shared clock, from the latest arrival times of messages.
     pub(super) fn pass_time_of_arrivals(&mut self, state: &mut State, time: Duration) {
         let Some(mut waits) = self.waits(state).cloned() else { return };
 
@@ -189,7 +193,7 @@ impl StateSpace {
         self.set_waits(state, waits);
     }
 
-    /// Updates what time waits for after a step, or notes that the step has exceeded the bound.
+    /// Updates the messages that timers wait for after a step, or marks the state if the step has exceeded the bound on delays.
     pub(super) fn follow_delays(&mut self, state: &mut State, delayed: &DelayedStep) {
         let (Some(delays), Some(waits)) = (&self.delays, self.waits(state)) else { return };
         let DelayedStep { server, cause, step, earlier_messages } = *delayed;
@@ -238,7 +242,8 @@ impl StateSpace {
         self.set_waits(state, waits);
     }
 
-    /// Lets the time of a node's step pass. Returns whether that is the step of exact timers, or `None` if it exceeds the bound.
+    /// Lets the time of a node's step pass. Returns whether the step fires only exact timers, whose absolute time is known, or
+    /// `None` if it exceeds the bound on delays.
     fn pass_time(
         &self,
         waits: &mut Waits,
@@ -271,7 +276,8 @@ impl StateSpace {
         }
     }
 
-    /// Returns the messages in flight from a position on that have to arrive within the bound. A client sends when it likes.
+    /// Returns the messages in flight, from the position `from` on, that have to arrive within the bound on delays. Messages of
+    /// clients are exempt, since a client may send at any time.
     fn bounded_messages(&self, state: &State, from: usize) -> Vec<MessageId> {
         let is_bounded = |id: &&MessageId| {
             let message = self.messages.get(**id);
@@ -298,7 +304,8 @@ fn new_timer(remaining: Duration, is_exact: bool, in_flight: &[MessageId], hop: 
     Timer { remaining, is_exact, awaited: arriving_within(followed, in_flight, hop).collect() }
 }
 
-/// Returns these messages with the time that is left after their hop, if they surely arrive within this time.
+/// Returns `messages`, each with the time that is left after one `hop`, if they are certain to arrive within `time`. Otherwise
+/// returns none.
 fn arriving_within(
     time: Duration,
     messages: &[MessageId],

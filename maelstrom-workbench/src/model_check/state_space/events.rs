@@ -28,7 +28,8 @@ pub(super) fn name_action(action: Action, possible: &[Action], messages: &Messag
     }
 }
 
-/// Adds the variants of a message, if a trace names it by its type alone, and corrects the streams of a reliable one.
+/// Returns `event` with the full label of the possible message that it refers to. A trace may name a message by its type without
+/// its variants, or name other streams for a reliable message.
 pub(super) fn with_whole_label(event: &TraceEvent, possible: &[Action], messages: &Messages) -> TraceEvent {
     let mut event = event.clone();
 
@@ -44,7 +45,8 @@ pub(super) fn with_whole_label(event: &TraceEvent, possible: &[Action], messages
     event
 }
 
-/// A person may call a client anything that begins with `c`, but so may a role begin.
+/// Whether a name in a trace refers to a client. A user may give a client any name that begins with `c`, but a role's name may
+/// begin with `c` too.
 pub(super) fn is_client(name: &str, messages: &Messages) -> bool {
     name.starts_with('c') && messages.address(name).is_none_or(Address::is_client)
 }
@@ -68,7 +70,8 @@ pub(super) fn unknown_name<'e>(
     }
 }
 
-/// Saved steps may have a sender of reliable messages that keeps its stream when it restarts.
+/// Whether two labels of reliable messages differ only in their streams. In saved steps, the sender may keep its stream when it
+/// restarts.
 fn differ_only_in_streams(saved: &Label, actual: &Label) -> bool {
     let content = |label: &Label| without_streams(&label.kind, label.fields.as_deref()?);
     let is_same_link = saved.src == actual.src && saved.dest == actual.dest;

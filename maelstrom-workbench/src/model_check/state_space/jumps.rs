@@ -56,7 +56,7 @@ impl StateSpace {
         }
     }
 
-    /// Takes the time that is `left` of the jump afterwards.
+    /// Advances the clocks of all nodes by `wait`. `left` is the time that remains of the clock jump afterwards.
     fn advance_all_clocks(&mut self, state: &mut State, wait: Duration, left: Duration) {
         self.pass_time_of_arrivals(state, wait);
         self.rest_of_jump = left;

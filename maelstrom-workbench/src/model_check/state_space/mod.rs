@@ -72,8 +72,7 @@ use super::{
 };
 use crate::harness::services::Services;
 
-/// The least number of clients for a person's requests, and so of those that can wait for a reply at the same
-/// time.
+/// The minimum number of clients for a user's requests, and so the number of such requests that can be open at once.
 const UNSCRIPTED_CLIENTS: usize = 20;
 
 /// The tables to which the ids in a [`State`] refer. They grow as transitions are taken.
@@ -93,11 +92,11 @@ pub(crate) struct StateSpace {
     delays: Option<Delays>,
     /// Whether a transition is under way in which synchronized clocks advance one after the other.
     are_clocks_advancing: bool,
-    /// Whether a transition of a trace is under way, with bounded delays. A fair run needs no bound.
+    /// Whether a transition with bounded delays is under way. That is never so in a fair run, which needs no bound.
     are_delays_followed: bool,
-    /// Whether that transition leaves a copy of its message in flight.
+    /// Whether the current transition leaves a copy of its message in flight.
     is_duplicating: bool,
-    /// The time that follows the current step within a [jump](jumps) of the one clock.
+    /// The time that remains after the current step within a [jump](jumps) of the shared clock.
     rest_of_jump: Duration,
 }
 
@@ -285,12 +284,13 @@ impl StateSpace {
         self.pruning.verify_inert(states, &mut self.servers, &self.clients, &mut self.messages);
     }
 
-    /// Returns why a reduction that is in use does not apply, if that has shown.
+    /// Returns why a reduction that is in use is unsound for this test, if that has been detected.
     pub(super) fn refutation(&self) -> Option<Refutation> {
         self.pruning.refutation(&self.servers, &self.clients)
     }
 
-    /// Whether the limits are reached, a signal has come, or the tables have turned out to be of no use.
+    /// Whether the search must stop: a limit is reached, a signal has arrived, or its cached steps or reductions have turned out
+    /// to be unsound.
     pub(super) fn must_stop(&self) -> bool {
         self.pruning.must_stop(&self.servers, &self.clients)
     }
@@ -320,7 +320,8 @@ impl StateSpace {
         state
     }
 
-    /// Returns the state after the warm-up, if there is one. All later checks report a defect in it.
+    /// Runs the warm-up, if there is one, and returns the state after it. If the warm-up has a defect, all later checks report
+    /// that.
     fn warm_up(&mut self, state: State) -> State {
         self.verdicts.warm_up_defect = None;
 

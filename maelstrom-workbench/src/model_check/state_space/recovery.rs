@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// The plan for the ends of traces, and the caches that spare most of them the work.
+/// The configuration of the recovery at the end of each trace, and the caches that let most traces skip it.
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(in crate::model_check) struct Recovery {
     pub(super) final_phase: Option<Rc<FinalPhase>>,
@@ -25,9 +25,9 @@ pub(in crate::model_check) struct Recovery {
     pub(crate) has_end_checks: bool,
     /// Whether some trace had a recovery only because a client was still waiting.
     pub(super) has_run_for_client: bool,
-    /// Whether any client has got a reply before the last step of its trace was over.
+    /// Whether any client has got a reply within a step of a trace, rather than only in the recovery.
     pub(crate) has_earlier_reply: bool,
-    /// The end of a recovery in which no client takes part, by places on its way.
+    /// The end state of each recovery in which no client takes part, keyed by hashes of intermediate states.
     pub(super) shortcuts: FastMap<Digest, Checkpoint>,
     /// The states after a recovery that have passed their checks.
     pub(super) passed_ends: FastSet<Digest>,
@@ -35,7 +35,7 @@ pub(in crate::model_check) struct Recovery {
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {
-    /// Each node gets the same one. That needs no recorded history, which would cost more than the recovery.
+    /// Each node gets this same operation. That needs no recorded history, which would cost more than the recovery.
     Fixed(Op),
     Generated,
 }
@@ -57,7 +57,7 @@ impl Recovery {
         }
     }
 
-    /// Notes what a step of a trace has sent.
+    /// Records whether a step of a trace has sent a reply to a client.
     #[inline]
     pub(super) fn note_earlier_step(&mut self, sent: &[MessageId], messages: &Messages) {
         if !self.has_earlier_reply {

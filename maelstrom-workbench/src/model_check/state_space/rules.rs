@@ -12,7 +12,7 @@ use crate::model_check::{
 /// The settings of a state space. No transition changes them.
 pub(in crate::model_check) struct Rules {
     pub(crate) version: Version,
-    /// The outcome of each node's first start, or fewer if the others have the first.
+    /// The outcome of each node's first start. Nodes beyond the end of the list have the first outcome.
     pub(crate) start_outcomes: Vec<Outcome>,
     pub(crate) warm_up: Option<WarmUp>,
     scheduled: Option<ScheduledRun>,
@@ -42,7 +42,7 @@ impl Rules {
         self.scheduled.clone_from(&trace.settings.scheduled);
     }
 
-    /// Lets the time of each step pass at the other nodes too, less a lag. With any lag, their timers for the same
+    /// Makes the time of each step pass at the other nodes too, minus `lag`. With a lag above zero, their timers for the same
     /// time do not fire yet.
     pub(crate) fn synchronize_clocks(&mut self, lag: Duration) {
         self.has_synchronized_clocks = true;
@@ -67,7 +67,7 @@ impl Rules {
         self.in_version(outcome)
     }
 
-    /// Returns the outcome that stands for a chosen one in this version of traces.
+    /// Returns `outcome`, or `Outcome::V1` if the trace has format version 1.
     #[inline]
     pub(super) fn in_version(&self, outcome: Outcome) -> Outcome {
         if self.version == Version::V1 { Outcome::V1 } else { outcome }

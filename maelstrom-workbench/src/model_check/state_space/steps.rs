@@ -26,7 +26,7 @@ use crate::{
 /// The line at which a trace can't be followed.
 #[derive(Clone, Debug)]
 pub(crate) struct ImpossibleStep {
-    /// `None` if the trace was not read from a text.
+    /// The line number, or `None` if the trace was not parsed from text.
     line: Option<usize>,
     text: String,
     obstacle: Obstacle,
@@ -106,7 +106,8 @@ impl StateSpace {
         sent.iter().copied().filter(move |message| is_local && self.messages.get(*message).dest.is_client())
     }
 
-    /// Leaves out single timers, kills within steps, disk losses and leaves, which would lengthen the list of every cluster.
+    /// Returns the events that are possible in a state, for an error message. Leaves out single timers, kills within steps, disk
+    /// losses and leaves, which would lengthen the list of every cluster.
     pub(crate) fn possible_events(&mut self, state: &State) -> Vec<TraceEvent> {
         let actions = self.actions(state);
         let listed = actions.iter().filter(|action| {

@@ -17,11 +17,11 @@ use crate::{
 /// What a choice has done.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Applied {
-    /// Whether it did nothing but use up a message or some of the budget.
+    /// Whether the choice did nothing but use up a message or some of the budget.
     pub(crate) is_ignored: bool,
-    /// The number of outcomes that its action has.
+    /// The number of outcomes that the choice's action has.
     pub(crate) outcomes: u16,
-    /// How far the clock of its node has advanced.
+    /// How far the clock of the acting node has advanced.
     pub(super) elapsed: Duration,
 }
 
@@ -234,7 +234,7 @@ impl StateSpace {
         applied
     }
 
-    /// Notes that the message of a client has reached its node, or has found that to be no member.
+    /// Records that a client's request has reached its node. If that node is not a member, the call is marked as stranded.
     fn request_arrived(&mut self, state: &mut State, request: MessageId) {
         self.clients.request_arrived(state, request);
         self.network.unstrand(state, request);
@@ -327,7 +327,8 @@ impl StateSpace {
         self.step_and_kill(state, node, Input { cause: Cause::Message(id), outcome })
     }
 
-    /// As in a timed run, the messages of a step wait for the disk. A kill meanwhile can leave the writes without them.
+    /// Performs a node's step, and kills the node before the messages that wait for the disk are sent. As in a timed run, this
+    /// can leave the step's writes without its messages.
     fn step_and_kill(&mut self, state: &mut State, node: NodeIndex, input: Input) -> Applied {
         let step = self.step_and_send_if(state, Address::Node(node), input, |step| !step.waits_for_disk);
 
@@ -344,7 +345,8 @@ impl StateSpace {
         }
     }
 
-    /// Messages to a node are lost with its connections, as in a timed run. Without an order they may also arrive late.
+    /// Restarts or stops a node. Messages to it are lost with its connections, as in a timed run. On unordered links they may
+    /// also arrive late.
     fn restart(&mut self, state: &mut State, node: NodeIndex, input: Input) -> Applied {
         if self.network.has_ordered_links || !self.servers.is_member(state, node) {
             self.network.disconnect(state, node, &self.messages);
@@ -354,7 +356,7 @@ impl StateSpace {
         Applied { is_ignored: false, ..self.step_server(state, Address::Node(node), input) }
     }
 
-    /// Marks the messages and the calls for a node that stops, or is not a member.
+    /// Marks the messages and the calls for a node as stranded, when it stops or is not a member.
     fn strand(&mut self, state: &mut State, node: NodeIndex) {
         // Only the end of a trace, or a bound on delays, tells a message that is lost from one that stays in flight.
         let do_losses_matter = self.delays.is_some() || self.may_check_later_end(state);

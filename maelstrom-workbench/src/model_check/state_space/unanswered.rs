@@ -7,24 +7,24 @@ use crate::{
     model_check::{messages::Message, trace::Trace},
 };
 
-/// The first such call of each type, so that a type which blocks on purpose hides no other.
+/// The first unanswered call of each request type, so that a type which blocks on purpose hides no other.
 #[derive(Default)]
 pub(in crate::model_check) struct UnansweredCalls(BTreeMap<String, UnansweredCall>);
 
 struct UnansweredCall {
     description: String,
-    /// A replay has none, since its user knows the trace.
+    /// The trace after which the call is unanswered. A replay has none, since its user knows the trace.
     trace: Option<Trace>,
     status: BlockingStatus,
 }
 
-/// What is known of a type of request. Later ones outweigh earlier ones.
+/// Whether a type of request is stuck or may block on purpose, as far as is known. Later variants override earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum BlockingStatus {
     Open,
     /// A call has waited without a fault, and no timer could have served it.
     Stuck,
-    /// The model has refused it in some trace.
+    /// The request may block on purpose, for example because the model has refused it in some trace.
     MayBlock,
 }
 
@@ -47,7 +47,7 @@ impl UnansweredCalls {
         );
     }
 
-    /// Notes that a request which was added waits for good, though there was no fault.
+    /// Records that a request, which was passed to `add` before, waits forever although there was no fault.
     pub(super) fn add_endless(&mut self, request: &Message, may_block: impl FnOnce() -> bool) {
         let label = request.label();
         let call = self.0.get_mut(&label.kind).expect("it was added");
@@ -91,7 +91,7 @@ impl UnansweredCalls {
         ))
     }
 
-    /// Returns a warning for each other type of request.
+    /// Returns a warning for each unanswered type of request that is not known to be stuck.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
         let calls = self.0.values().filter(|call| call.status != BlockingStatus::Stuck);
         calls.map(|call| call.describe("Unless it may block, the nodes are stuck"))

@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The findings that belong to no single state. They outlast the scripts of clients.
+/// The findings of a search that belong to no single state. They are kept when the client scripts are replaced.
 #[derive(Default)]
 pub(in crate::model_check) struct Verdicts {
     pub(crate) evidence: Evidence,
@@ -33,13 +33,13 @@ pub(in crate::model_check) struct Verdicts {
 }
 
 impl Verdicts {
-    /// Returns the evidence that a trace has lacked, if one has.
+    /// Returns a diagnostic about the evidence that a trace has lacked, if any trace has.
     pub(crate) fn doubt_about_evidence(&self, trace: Option<&Trace>) -> Option<Diagnostic> {
         let reason = self.missing_evidence.as_deref()?.to_owned();
         Some(doubt::missing_evidence(reason, trace))
     }
 
-    /// Notes what the scripts of these histories have done besides their calls.
+    /// Records whether the scenarios of these histories have drawn random numbers, read the clock, or given up with an error.
     pub(crate) fn add_scripts(&mut self, histories: &Histories) {
         let evidence = &mut self.evidence;
         evidence.has_drawing_scenario |= histories.has_drawing_script();

@@ -24,13 +24,14 @@ use crate::{
     },
 };
 
-/// The size of a file with steps, in MiB.
+/// The maximum size of a file with steps, in MiB.
 pub const MAX_STEPS_FILE_MIB: u64 = 16;
 
-/// What begins a printed line that tells an effect of the step above it. A reader skips such a line.
+/// The first character of a printed line that describes an effect of the step above it. The parser skips such lines.
 pub(crate) const EFFECT_MARK: char = '↳';
 
-/// The time after the end of a timed prefix whose scheduled steps a trace keeps. The debugger offers the copies that are about to arrive.
+/// How far beyond the end of a timed prefix a trace keeps the run's scheduled steps. The debugger offers the duplicated messages
+/// that are about to arrive.
 const LOOKAHEAD: Duration = Duration::from_secs(60);
 
 /// Reads steps, and writes them as a search does. For the fuzz target.
@@ -43,10 +44,11 @@ pub fn rewrite_steps(text: &str) -> Result<String, InputError> {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Trace {
-    /// `None` if it begins with a new cluster, and has no clients but the test's scenarios.
+    /// What is set up before the first step. `None` if the trace begins with a new cluster, and has no clients but the test's
+    /// scenarios.
     pub(crate) origin: Option<Origin>,
     pub(crate) settings: Settings,
-    /// `None` if its text names no version.
+    /// The format version, or `None` if the trace's text names none.
     pub(crate) version: Option<Version>,
     pub(crate) steps: Vec<TraceStep>,
     pub(crate) captions: Vec<Caption>,
@@ -60,7 +62,7 @@ pub(crate) struct LineNumbers {
     pub(crate) start_outcomes: Option<usize>,
     pub(crate) warm_up: Option<usize>,
     pub(crate) scheduled: Option<usize>,
-    /// Empty if the trace was not read.
+    /// The line number of each step. Empty if the trace was not parsed from text.
     pub(crate) steps: Vec<usize>,
 }
 
@@ -119,11 +121,11 @@ pub(crate) enum Origin {
         seed: u64,
         strategy: &'static Named,
         until: Duration,
-        /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. A steps file says so.
+        /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. A steps file records this.
         has_own_clients: bool,
-        /// Whether its faults were fitted to a run of a few seconds. A steps file says so.
+        /// Whether the run's faults were fitted to a run of a few seconds. A steps file records this.
         fits_faults: bool,
-        /// Whether its kills took turns, if that makes a difference. A steps file says so.
+        /// Whether the run's kills took turns, if that makes a difference. A steps file records this.
         kills_take_turns: bool,
     },
 }
@@ -177,7 +179,7 @@ pub(crate) enum TraceEvent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     Delivered,
-    /// A copy is delivered, and it stays in flight.
+    /// A copy of the message is delivered, and the message stays in flight.
     Duplicated,
     Lost,
     /// The receiver handles the message, and is killed before it has sent the messages that wait for its
@@ -202,9 +204,9 @@ pub(crate) struct Label {
 /// A tour's text about the steps up to the next caption.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Caption {
-    /// The number of steps before it.
+    /// The number of steps before the caption.
     pub(crate) position: usize,
-    /// A line for each paragraph.
+    /// The caption's text, with one line for each paragraph.
     pub(crate) text: String,
 }
 
@@ -229,7 +231,7 @@ impl Trace {
         Self { origin: Some(origin), settings, ..Self::default() }
     }
 
-    /// Returns its origin if that says what clients do.
+    /// Returns the trace's origin if that describes client scripts, rather than a timed run.
     pub(crate) fn origin_of_scripts(&self) -> Option<Origin> {
         self.origin.filter(|origin| !matches!(origin, Origin::TimedRun { .. }))
     }
@@ -264,11 +266,11 @@ impl WarmUp {
 }
 
 impl Outcome {
-    /// Of a service, this is the newest answer.
+    /// The default outcome. For a service, this is the newest answer.
     pub(crate) const FIRST: Self = Self(0);
     /// The most stale answer of a service, however many it has.
     pub(crate) const STALEST: Self = Self(u16::MAX - 1);
-    /// The only one in traces of [`Version::V1`].
+    /// The only outcome in traces of [`Version::V1`].
     pub(crate) const V1: Self = Self(u16::MAX);
     /// The maximum number of outcomes of a step.
     pub(crate) const MAX_COUNT: u16 = Self::STALEST.0;

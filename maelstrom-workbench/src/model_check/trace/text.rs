@@ -31,7 +31,7 @@ const WARM_UP: &str = "the nodes first run for ";
 const TIMER_AND_KILL: &str = " fires (and it is killed while it syncs its disk, and restarts)";
 
 const MAX_STEPS: usize = 100_000;
-/// The number of operations in a sample of client scripts. A search draws far fewer.
+/// The maximum number of operations in a sample of client scripts that a trace may name. A search draws far fewer.
 const MAX_SAMPLED_OPERATIONS: usize = 1_000;
 
 /// Reads a trace line by line.
@@ -150,7 +150,7 @@ impl Trace {
         reader.trace
     }
 
-    /// Returns the contents of its file, which begins with the version of the format.
+    /// Returns the trace as the contents of a steps file, which begins with the version of the format.
     pub(crate) fn to_file(&self) -> String {
         let version = if self.version == Some(Version::V1) { 1 } else { Format::Steps.version() };
         format!("{}{self}", format_version::comment(version))
@@ -161,7 +161,7 @@ impl Trace {
         self.origin.iter().map(Origin::to_string).chain(self.settings.lines()).collect()
     }
 
-    /// Adjacent comments are one caption, in which an empty one begins a paragraph.
+    /// Adds a comment line to the captions. Adjacent comments form one caption, in which an empty comment begins a new paragraph.
     fn add_comment(&mut self, comment: &str) {
         let position = self.steps.len();
 
@@ -387,7 +387,7 @@ impl fmt::Display for Origin {
 }
 
 impl TraceStep {
-    /// Whether it is read as the same step once it is written, as the debugger does with each file that it opens.
+    /// Whether this step parses back to itself after it is written. The debugger rewrites each file that it opens.
     fn survives_writing(&self) -> bool {
         let written = with_plain_spaces(&self.to_string());
 
@@ -518,7 +518,7 @@ impl Label {
     }
 }
 
-/// `n0 → n1: prepare {"ballot":1}`.
+/// Writes a label such as `n0 → n1: prepare {"ballot":1}`.
 impl fmt::Display for Label {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} → {}: {}", self.src, self.dest, self.kind)?;

@@ -23,12 +23,12 @@ use crate::{
     },
 };
 
-/// What is known about the requests that clients can choose.
+/// Caches of the requests among which clients can choose.
 #[derive(Default)]
 pub(super) struct Enumeration {
     domains: Domains,
     by_history: FastMap<(HistoryId, RosterId), Rc<[MessageId]>>,
-    /// Without sessions, requests follow from their domain and their sender.
+    /// The requests by their domain and their sender. Without sessions, these two determine them.
     by_sender: FastMap<(Digest, Sender), Vec<MessageId>>,
 }
 
@@ -73,7 +73,7 @@ impl Clients {
         self.enumeration.domains.iter()
     }
 
-    /// Whether a client has an open call, or may have one in a later state. A person can always make one.
+    /// Whether a client has an open call, or may have one in a later state. That is always so if a user chooses the requests.
     pub(crate) fn may_still_call(&self, history: HistoryId, messages: &Messages) -> bool {
         self.min_spare > 0
             || self.histories.has_open_call(history, messages)
@@ -120,7 +120,8 @@ impl Clients {
         }
     }
 
-    /// Returns `None` if the bounds allow no further operation now.
+    /// Returns the operations among which clients choose next, with their hash, or `None` if the bounds allow no further
+    /// operation now.
     fn next_domain(&mut self, history: HistoryId, messages: &Messages) -> Option<(Digest, Rc<Domain>)> {
         let count = self.count_operations(history, messages);
         if count >= self.setup.bounds.operations || self.is_held_up_by_concurrency(history, messages) {

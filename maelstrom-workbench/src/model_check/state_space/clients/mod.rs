@@ -34,7 +34,7 @@ pub(in crate::model_check) struct Clients {
     min_spare: usize,
     /// The origin of the current scripts.
     pub(super) origin: Option<Origin>,
-    /// Whether the clients' operations are [actions](enumeration).
+    /// Whether the search chooses the clients' operations, as [actions](enumeration).
     pub(super) are_choosing: bool,
     pub(crate) histories: Histories,
     enumeration: Enumeration,
@@ -73,7 +73,7 @@ impl Clients {
         self.enumeration = Enumeration::default();
     }
 
-    /// Makes histories with the same summary one, unless a workload's checker has to see each operation.
+    /// Merges histories with the same summary from here on, unless a workload's checker has to see each operation.
     pub(super) fn summarise_histories(&mut self, may_be_anonymous: bool) {
         if let Oracle::Calls { .. } = self.setup.oracle {
             let is_anonymous = may_be_anonymous && self.origin == Some(Origin::Enumerated);

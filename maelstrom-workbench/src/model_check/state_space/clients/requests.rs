@@ -26,7 +26,7 @@ use crate::{
     },
 };
 
-/// The maximum number of sent requests in which examples are sought. There are few types.
+/// The maximum number of sent requests that are scanned for examples. There are few request types.
 const MAX_SCANNED_REQUESTS: usize = 100;
 
 /// Why a person's request can't be sent.
@@ -42,7 +42,7 @@ pub(crate) enum RequestError {
         workload: &'static str,
         example: String,
     },
-    /// The request is none of the workload's, for this reason.
+    /// The request does not belong to the workload, for this reason.
     Foreign(String),
 }
 

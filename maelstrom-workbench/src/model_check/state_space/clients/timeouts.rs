@@ -22,7 +22,8 @@ impl Clients {
             && self.goes_on_after(state, call, messages)
     }
 
-    /// Another client can do the same as one without a script, unless too many of them wait.
+    /// Whether a search can skip the timeout of this request. For a client without a script, another client can send the same
+    /// requests, unless the bound on concurrency is reached.
     pub(crate) fn is_needless_timeout(&self, state: &State, request: MessageId, messages: &Messages) -> bool {
         let Address::Client(client) = messages.get(request).src else { return true };
         !self.histories.is_scripted(client) && !self.is_held_up_by_concurrency(state.history, messages)
@@ -55,7 +56,8 @@ impl Clients {
         calls
     }
 
-    /// Returns the open calls that a node takes with it when it stops, and those on their way whose timeout can make a difference.
+    /// Returns the calls to mark as stranded when a node stops: the open ones that it has received, and those still in flight
+    /// whose timeout can make a difference.
     pub(crate) fn calls_to_strand(
         &mut self,
         state: &State,

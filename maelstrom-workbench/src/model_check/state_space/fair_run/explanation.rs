@@ -28,17 +28,19 @@ use crate::{
 const MAX_LISTED_STEPS: usize = 24;
 const MAX_STEPS_WITHOUT_TIMER: usize = 200;
 const MAX_CHARS_PER_STEP: usize = 300;
-/// The length of a turn in which no step matters.
+/// The maximum length of one iteration of a loop in which no step has a visible effect.
 const MAX_STEPS_WITHOUT_EFFECT: usize = 12;
-/// Fewer steps are easier to read than a sentence about them.
+/// The minimum number of repeated steps that are folded into a summary. Fewer steps are easier to read than a sentence about
+/// them.
 const MIN_FOLDED_STEPS: usize = 6;
 
 /// Steps that repeat, by their positions in the log.
 struct Loop {
     first_turn: Vec<usize>,
-    /// The first turn, and the deliveries of its messages to their other receivers. The reader then sees who does not answer.
+    /// The steps to list: the loop's first iteration, and the deliveries of its messages to their other receivers. The reader
+    /// then sees who does not answer.
     listed: Vec<usize>,
-    /// The steps of the later turns.
+    /// The steps of the later iterations, which are only summarised.
     folded: Vec<usize>,
 }
 
@@ -105,7 +107,7 @@ impl RecoveryLog {
         ranked
     }
 
-    /// Returns the longest loop among these steps, if it is worth folding. The failing step is in none.
+    /// Returns the longest loop among these steps, if it is worth folding. The failing step is never part of a loop.
     fn find_loop(
         &self,
         steps: &[usize],
@@ -136,7 +138,8 @@ impl RecoveryLog {
         })
     }
 
-    /// Adds to these steps the deliveries of all messages that were sent in the same step and with the same type as one of theirs.
+    /// Returns `steps`, plus the deliveries of all messages that were sent in the same step and with the same type as a message
+    /// that they deliver.
     fn with_other_receivers(&self, steps: &[usize], messages: &Messages) -> Vec<usize> {
         let sending = |step: usize| {
             let LoggedStep { cause, made, .. } = &self.steps[step];
@@ -166,7 +169,8 @@ impl RecoveryLog {
 }
 
 impl LoggedStep {
-    /// Returns a hash of what the same step has in each turn of a loop. Ballots and counters may differ, but not what a client gets.
+    /// Returns a hash of the parts of this step that stay the same in each iteration of a loop. Ballots and counters may differ,
+    /// but not what a client gets.
     fn shape(&self, messages: &Messages) -> Digest {
         let message = self.made.action.label(messages).map(|label| (&label.src, &label.kind));
         let for_client = self.concerns_client().then(|| self.values(messages));

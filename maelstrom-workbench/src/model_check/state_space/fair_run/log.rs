@@ -11,7 +11,7 @@ use crate::model_check::{
 
 #[derive(Default)]
 pub(crate) struct RecoveryLog {
-    /// Only the last one may be [idle](LoggedStep::is_idle).
+    /// The steps so far. Only the last one may be [idle](LoggedStep::is_idle).
     pub(super) steps: Vec<LoggedStep>,
     /// The position of the step that has last sent each message.
     senders: FastMap<MessageId, usize>,
@@ -23,17 +23,18 @@ pub(crate) struct RecoveryLog {
     has_final_phase_begun: bool,
 }
 
-/// A step without its text, since most recoveries pass, and few steps of the others are listed.
+/// A step of a recovery. Its text is built only on demand, since most recoveries pass, and few steps of the failing ones are
+/// listed.
 pub(super) struct LoggedStep {
     pub(super) made: RecoveryStep,
     pub(super) actor: Address,
     /// The handlers that timers have run.
     pub(super) fired: Option<String>,
-    /// The replies that have reached clients within it.
+    /// The replies that have reached clients within the step.
     pub(super) replies: Vec<MessageId>,
-    /// The position of the step that has sent its message.
+    /// The position of the step that sent the message which this step delivers.
     pub(super) cause: Option<usize>,
-    /// Whether it is the step of a timer, or one of its causes is.
+    /// Whether the step fires a timer, or was caused by one, directly or indirectly.
     pub(super) follows_timer: bool,
     has_changed_state: bool,
     pub(super) new_status: Option<String>,

@@ -36,14 +36,15 @@ use crate::{
     },
 };
 
-/// The number of deliveries between two timers after which messages may turn out to circulate.
+/// The number of deliveries between two timers after which the scheduler starts to look for a message loop.
 const USUAL_DELIVERIES: usize = 1_000;
-/// Deliveries then go on for at most [`MAX_LAPS`] laps of this many. A cycle of up to eight ends each lap where it began.
+/// The number of deliveries in each of the at most [`MAX_LAPS`] laps that follow `USUAL_DELIVERIES`. It is divisible by 1 to 8,
+/// so a loop of up to eight messages ends each lap where it began.
 const DELIVERIES_PER_LAP: usize = 840;
 const MAX_LAPS: usize = 24;
 const MAX_IN_FLIGHT: usize = 50_000;
-/// Once [`MAX_SHORT_WAITS`] timers in a row were nearer than this, those within it fire in one step. So time
-/// passes even at a node that is always busy.
+/// The minimum time between steps once [`MAX_SHORT_WAITS`] timers in a row were due sooner than this. The timers within it then
+/// fire in one step, so time passes even at a node that is always busy.
 const SHORT_WAIT: Duration = Duration::from_millis(1);
 const MAX_SHORT_WAITS: usize = 100;
 
@@ -54,53 +55,53 @@ pub(super) enum Stop {
     Interrupted,
 }
 
-/// A cluster that follows the schedule.
+/// A run of the cluster on the fair schedule of a recovery or a warm-up: messages arrive in order and at once.
 pub(super) struct FairRun<'s> {
     space: &'s mut StateSpace,
     state: State,
-    /// The requests and replies of clients since it began.
+    /// The requests and replies of clients since this run began.
     events: Vec<MessageId>,
     /// The calls that were open when time was about to pass. One may be listed several times.
     waits: Vec<Wait>,
-    /// The number of further choices of services that are for the most stale answer.
+    /// The number of upcoming choices in which a service gives its most stale answer.
     stale_answers: usize,
     has_stale_answers: bool,
-    /// What nodes have sent in the last time to recover, if they have to fall silent.
+    /// Watches what nodes send during the last recovery period, if they have to fall silent.
     traffic_watch: Option<TrafficWatch>,
-    /// Whether it ends as soon as no client waits, since nothing else is checked at its end.
+    /// Whether the run ends as soon as no client waits, since nothing else is checked at its end.
     ends_when_served: bool,
-    /// Only a trace that may be printed has one.
+    /// The log of the steps. Only a trace that may be printed has one.
     log: Option<&'s mut RecoveryLog>,
     scheduler: SchedulerState,
 }
 
 struct Wait {
     call: OpenCall,
-    /// The number of events by then. An earlier request may have had the same id.
+    /// The number of client events before this wait. It distinguishes the call from an earlier request with the same id.
     earlier_events: usize,
 }
 
-/// All besides the state that decides how the schedule goes on.
+/// The scheduler's own state. Together with the cluster's state, it determines how the schedule continues.
 #[derive(Clone, Hash)]
 struct SchedulerState {
     now: Duration,
     /// The time up to which each node's clock has advanced.
     node_times: Vec<Duration>,
-    /// The number of requests for which a service had several answers. It seeds the next one.
+    /// The number of requests for which a service had several possible answers. It seeds the choice of the next answer.
     service_choices: u64,
-    /// Whether messages were left when the last timer fired.
+    /// Whether messages were still in flight when the last timer fired.
     is_busy: bool,
-    /// Whether time has passed while messages were left that were not seen to circulate.
+    /// Whether time has passed while messages were still in flight that were not recognised as a message loop.
     is_cut_short: bool,
     /// The number of timers in a row that were [near](SHORT_WAIT).
     short_waits: usize,
-    /// Whether the watch sees the messages.
+    /// Whether delivered messages are reported to the traffic watch.
     is_watched: bool,
     /// The seed of a warm-up. Without one, each step of a node has its first outcome.
     seed: Option<u64>,
 }
 
-/// A place in the schedule, without the history and the budget.
+/// A cached state of the cluster and the scheduler, whose history and budget are ignored.
 #[derive(Clone)]
 pub(super) struct Checkpoint {
     state: State,
@@ -159,7 +160,8 @@ impl<'s> FairRun<'s> {
         Digest::of((nodes, services, roster, past, in_flight, &self.scheduler))
     }
 
-    /// Returns what a check at the end has found, unless a limit of this schedule may be the cause.
+    /// Returns a violation from the checks at the end, or reports the limit on deliveries instead if reaching it may be the
+    /// cause.
     fn fail(&mut self, violation: Violation) -> Stop {
         if self.scheduler.is_cut_short {
             let limit = USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP;
@@ -168,7 +170,7 @@ impl<'s> FairRun<'s> {
         Stop::Violation(violation)
     }
 
-    /// Returns the route of most messages in flight. A state does not tell their causes.
+    /// Returns the route that most messages in flight take. A state does not record what caused them.
     fn busiest_route(&self) -> Option<Box<Route>> {
         let labels = self.state.in_flight.iter().map(|id| self.space.messages.get(*id).label());
         Route::busiest(labels.map(|label| [&*label.kind, &*label.src, &*label.dest])).map(Box::new)
@@ -191,7 +193,7 @@ impl<'s> FairRun<'s> {
         result
     }
 
-    /// Lets some time pass.
+    /// Follows the schedule for `time`.
     ///
     /// Most ends of traces soon reach the same states. So if nothing is noted in the rest, its result is
     /// remembered for some places on the way.
@@ -251,7 +253,8 @@ impl<'s> FairRun<'s> {
         }
     }
 
-    /// The number of messages that a checkpoint would skip: those of clients, and those that are too late.
+    /// Returns the number of recorded messages that a jump to a cached checkpoint would skip: those of clients, and those sent
+    /// after nodes should be silent.
     fn noted(&self) -> usize {
         self.events.len() + self.traffic_watch.as_ref().map_or(0, TrafficWatch::messages)
     }
@@ -280,8 +283,8 @@ impl<'s> FairRun<'s> {
         self.check_step(Action::TimeOut(request))
     }
 
-    /// Delivers what is in flight. If nodes never stop answering each other, each message gets one hop further
-    /// between two timers.
+    /// Delivers the messages in flight. If nodes never stop answering each other, each message gets one hop further between two
+    /// timers.
     fn deliver_round(&mut self) -> Result<(), Stop> {
         if self.scheduler.is_busy {
             return self.deliver_oldest(self.state.in_flight.len());
@@ -292,7 +295,7 @@ impl<'s> FairRun<'s> {
         if self.scheduler.is_busy && self.scheduler.seed.is_none() { self.deliver_laps() } else { Ok(()) }
     }
 
-    /// Goes on with a long exchange until it ends, or is seen to circulate.
+    /// Continues to deliver the messages of a long exchange until it ends, or is recognised as a message loop.
     fn deliver_laps(&mut self) -> Result<(), Stop> {
         let mut earlier = Vec::new();
 
@@ -331,7 +334,7 @@ impl<'s> FairRun<'s> {
         Ok(())
     }
 
-    /// Returns whether a timer was due before the end.
+    /// Fires the earliest timer of any node, if it is due before `end`. Returns whether one was.
     fn fire_next_timer(&mut self, end: Duration) -> Result<bool, Stop> {
         let is_stuck = self.scheduler.short_waits >= MAX_SHORT_WAITS;
         let min_wait = if is_stuck { SHORT_WAIT } else { Duration::from_nanos(1) };
@@ -384,7 +387,7 @@ impl<'s> FairRun<'s> {
         self.check_step(Action::Deliver(message))
     }
 
-    /// Messages take no time here, so one that arrives was just sent.
+    /// Reports a delivered message to the traffic watch. Messages take no time here, so it counts as sent at this moment.
     fn watch_traffic(&mut self, message: MessageId) {
         let Some(watch) = &mut self.traffic_watch else { return };
         let message = self.space.messages.get(message);
@@ -405,7 +408,8 @@ impl<'s> FairRun<'s> {
         self.scheduler.seed.map_or(Outcome::FIRST, |seed| seeded_outcome(seed, node))
     }
 
-    /// Services answer at random, as in a timed run. So a node that keeps asking gets the newest value.
+    /// Picks the outcome of a service's next answer. Services answer at random, as in a timed run, so a node that keeps asking
+    /// gets the newest value.
     fn next_answer(&self) -> Outcome {
         if self.stale_answers > 0 {
             return Outcome::STALEST;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-/// Two equal turns may be chance.
+/// The minimum number of periods that count as a repetition. Two equal periods may be a coincidence.
 const MIN_TURNS: usize = 3;
 
 /// A part of a sequence in which each item equals the one a period earlier. Its last turn may be incomplete.
@@ -13,7 +13,7 @@ pub(super) struct Repetition {
 }
 
 impl Repetition {
-    /// Returns the one with the most items after its first turn.
+    /// Returns the repetition in `items` that has the most items after its first period.
     pub(super) fn longest<T: PartialEq>(items: &[T], max_period: usize) -> Option<Self> {
         let mut longest: Option<Self> = None;
 

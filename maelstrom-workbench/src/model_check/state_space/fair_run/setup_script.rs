@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// Each call adds a history to the tables, which has all earlier calls.
+/// The maximum number of calls that a setup may make. Each call adds a history to the tables, which contains all earlier calls.
 const MAX_CALLS: usize = 1_000;
 
 /// The time that follows each round of calls. Otherwise a setup that retries at once would keep all timers from firing.

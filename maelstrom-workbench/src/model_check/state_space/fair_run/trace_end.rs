@@ -28,11 +28,11 @@ use crate::{
 
 /// The maximum number of generated final operations at each node. They need not take any time here.
 const MAX_FINAL_OPERATIONS: usize = 100;
-/// The number of choices of services that are for the most stale answer in each final operation. Nothing makes a
-/// service catch up by then. A node that keeps asking still gets the newest value.
+/// The number of times in each final operation that a service gives its most stale answer. Nothing forces a service to catch up
+/// by then. A node that keeps asking still gets the newest value.
 const STALE_ANSWERS: usize = 8;
 
-/// The time between two looks at whether all nodes have started.
+/// The interval between two checks of whether all nodes have started.
 const START_POLL: Duration = Duration::from_millis(500);
 /// The maximum number of timeouts of scenarios in a recovery, and the longest that is waited for.
 const MAX_LATE_TIMEOUTS: usize = 20;
@@ -41,9 +41,10 @@ const MAX_AWAITED_TIMEOUT: Duration = Duration::from_secs(60);
 /// Which trace reports a violation that the messages in flight cause, if nothing but a client needs a recovery.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReportedBy {
-    /// In a search their deliveries are also the steps of a longer trace, which shows the violation better.
+    /// A longer trace reports it. In a search, the deliveries are also the steps of such a trace, which shows the violation
+    /// better.
     LongerTrace,
-    /// A replay has no other.
+    /// This trace reports it, since a replay has no other trace.
     ThisTrace,
 }
 
@@ -210,7 +211,7 @@ impl FairRun<'_> {
         }
     }
 
-    /// Lets the time to recover pass, again and again until nothing more happens to a client.
+    /// Lets the recovery time pass repeatedly, until the clients' history no longer changes.
     fn let_clients_finish(&mut self) -> Result<(), Stop> {
         let mut timeouts = 0;
 
@@ -310,7 +311,8 @@ impl FairRun<'_> {
         Ok(())
     }
 
-    /// Ends the final phase early. What its checker misses then, the other operations might have read.
+    /// Ends the final phase early. An invalid history is then reported as a reached limit, since the skipped operations might
+    /// have read what the checker misses.
     fn skip_final_operations(&mut self) -> Result<(), Stop> {
         if self.space.history_verdict(self.state.history) == Verdict::Invalid {
             return Err(self.reach(SearchLimit::FinalOperations(MAX_FINAL_OPERATIONS)));

@@ -30,7 +30,7 @@ impl Network {
         });
     }
 
-    /// Whether something can happen to a message, given those before it in flight.
+    /// Whether a message can be delivered, lost or duplicated next, given the `earlier` messages in flight.
     #[inline]
     pub(crate) fn is_next(&self, message: MessageId, earlier: &[MessageId], messages: &Messages) -> bool {
         if self.has_ordered_links {
@@ -43,7 +43,7 @@ impl Network {
     }
 }
 
-/// The sort is stable, so each link keeps its order.
+/// Sorts the messages in flight by their link. The sort is stable, so each link keeps its order.
 fn sort_by_link(state: &mut State, messages: &Messages) {
     state.in_flight.sort_by_key(|id| messages.get(*id).link);
 }

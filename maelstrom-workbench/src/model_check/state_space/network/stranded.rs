@@ -14,7 +14,7 @@ use crate::model_check::{
     messages::Messages,
 };
 
-/// The table of sorted lists, in which a message can occur as often as it is in flight.
+/// The interned lists of stranded messages. Each list is sorted, and can contain a message as often as it is in flight.
 pub(super) struct StrandedSets {
     all: Vec<Rc<[MessageId]>>,
     ids: FastMap<Rc<[MessageId]>, StrandedId>,
@@ -47,7 +47,8 @@ impl Network {
         state.stranded != StrandedId::NONE && self.stranded.get(state.stranded).contains(&message)
     }
 
-    /// Whether a message in flight can be lost for free. The request of a call is lost only with its timeout.
+    /// Whether a message in flight can be lost without counting against the bound on losses. The request of a call is lost only
+    /// with its timeout.
     #[inline]
     pub(crate) fn may_be_lost(&self, state: &State, message: MessageId, messages: &Messages) -> bool {
         self.is_stranded(state, message) && !messages.get(message).is_call()
@@ -69,7 +70,8 @@ impl Network {
         Some(Action::Lose(message))
     }
 
-    /// Replaces the marks for a node by these calls, and by its other messages in flight if `do_losses_matter`.
+    /// Marks `calls` as stranded at a node, and also the other messages in flight to it if `do_losses_matter`. This replaces the
+    /// node's earlier marks.
     pub(crate) fn strand(
         &mut self,
         state: &mut State,
@@ -92,7 +94,7 @@ impl Network {
         state.stranded = self.stranded.intern(stranded);
     }
 
-    /// Removes one mark of a message. Returns whether it had any.
+    /// Unmarks one stranded copy of a message. Returns whether there was one.
     #[inline]
     pub(crate) fn unstrand(&mut self, state: &mut State, message: MessageId) -> bool {
         if !self.is_stranded(state, message) {

@@ -35,9 +35,9 @@ pub(in crate::model_check) struct Properties {
     /// Whether liveness properties see only the ends of traces.
     defers_liveness: bool,
     pub(super) pasts: Pasts,
-    /// The past after an evaluation, by all that the properties saw in it.
+    /// A cache of the past after an evaluation, keyed by a hash of all that the properties saw in it.
     after_evaluation: FastMap<Digest, PastId>,
-    /// The result of the properties, by the states of all nodes.
+    /// A cache of the properties' result, keyed by a hash of the states of all nodes.
     evaluated: FastMap<Digest, Result<(), Defect>>,
 }
 
@@ -46,7 +46,7 @@ pub(super) enum Liveness {
     Holds,
     /// The property with this name does not hold, but an error has cut a scenario short.
     Unjudged(Arc<str>),
-    /// A property has turned out to have a memory, so it was wrong to show it only the end.
+    /// A liveness property has turned out to remember earlier states, so it was wrong to evaluate it only at the end.
     NeedsEveryState,
 }
 
@@ -55,9 +55,9 @@ pub(super) enum Liveness {
 enum Occasion {
     Start,
     Step,
-    /// Only assumptions see it.
+    /// The shared clock has advanced by a part of a jump. Only assumptions see this state.
     WithinJump,
-    /// The node does not run the state that it has in the table.
+    /// A fault has hit a node, which is down or starting rather than in the state that the table has for it.
     Fault(NodeFault),
 }
 
@@ -86,7 +86,8 @@ impl Properties {
         }
     }
 
-    /// Shows a step of a node to the properties that see the whole cluster: without its replies to clients, and with them.
+    /// Evaluates the properties that see the whole cluster after a node's step: first without the step's replies to clients, and
+    /// then with them.
     #[inline]
     pub(super) fn observe_step(
         &mut self,
@@ -101,7 +102,7 @@ impl Properties {
         }
     }
 
-    /// Shows a state within a [jump](super::jumps) of the one clock to the assumptions.
+    /// Evaluates the assumptions in a state within a [jump](super::jumps) of the shared clock.
     pub(super) fn observe_assumptions(
         &mut self,
         state: &mut State,
@@ -111,7 +112,7 @@ impl Properties {
         self.observe(state, &Occasion::WithinJump, None, servers, messages);
     }
 
-    /// Shows the operations that have ended to the properties that see the whole cluster.
+    /// Evaluates the properties that see the whole cluster, if further operations have ended.
     #[inline]
     pub(super) fn observe_replies(
         &mut self,
@@ -130,8 +131,8 @@ impl Properties {
         }
     }
 
-    /// Shows a node between its end and the step that starts it: after a change, or else after a kill. The state has the
-    /// roster after that already.
+    /// Evaluates the properties between a node's stop and its restart, after `change`, or after a kill if that is `None`. The
+    /// state already has the new roster.
     pub(super) fn observe_restart(
         &mut self,
         state: &mut State,
@@ -237,8 +238,8 @@ impl Properties {
         result
     }
 
-    /// Whether no property has to see the states before the end of a trace. One that has held sometimes still has to clear
-    /// its memory.
+    /// Whether evaluating the properties can be deferred to the end of the trace. It can't while a property's memory is in use: a
+    /// `sometimes` property that has held still has to clear it.
     fn waits_for_end(&self, past: PastId, servers: &Servers) -> bool {
         self.defers_liveness
             && !servers.is_uncached()
@@ -246,7 +247,8 @@ impl Properties {
             && !self.pasts.get(past).memories.iter().any(Memory::is_used)
     }
 
-    /// Evaluates all properties, with these `events` if there are new ones, and gives the state its past after that.
+    /// Evaluates all properties, with the client `events` if there are new ones, and stores their resulting memory in
+    /// `state.past`.
     fn observe(
         &mut self,
         state: &mut State,

@@ -21,7 +21,7 @@ pub(crate) struct Pasts {
 #[derive(Clone, Default)]
 pub(super) struct Past {
     pub(super) memories: Vec<Memory>,
-    /// Requests and replies, in the order in which clients got the latter, which a history need not keep.
+    /// The requests and replies of clients, in the order of the replies. A history need not keep that order.
     pub(super) events: Rc<[MessageId]>,
     /// The requests and replies of `events`, as the operations of a run.
     pub(super) run: Rc<Run>,

@@ -16,7 +16,7 @@ use crate::model_check::{
 
 /// The number of steps that verifying may execute beyond those of the search.
 const FREE_STEPS: usize = 5_000;
-/// A step takes about as long as the search needs for this many states.
+/// The number of states that the search visits in about the time that executing one step takes.
 const STATES_PER_STEP: usize = 10;
 
 impl Pruning {

@@ -20,7 +20,7 @@ pub(in crate::model_check) struct Pruning {
     pub(crate) reached_limit: Option<SearchLimit>,
 }
 
-/// When walks and recoveries are abandoned. Then they report no violation.
+/// The limits at which a search, its walks and its recoveries are abandoned. They then report no violation.
 #[derive(Clone, Default)]
 pub(in crate::model_check) struct Limits {
     /// The deadline and the progress, which only a search has.

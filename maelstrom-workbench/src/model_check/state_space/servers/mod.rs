@@ -244,12 +244,12 @@ impl Servers {
         self.nodes.iter().chain([&self.services]).map(|table| table.observed.steps).sum()
     }
 
-    /// Whether any node has shown this.
+    /// Whether the predicate `what` holds for the observations of any node.
     pub(crate) fn has_observed(&self, what: impl Fn(&Observed) -> bool) -> bool {
         self.nodes.iter().any(|table| what(&table.observed))
     }
 
-    /// Whether states were merged whatever their time, although a node reads its clock.
+    /// Whether states were merged regardless of their time, although a node reads its clock.
     pub(crate) fn needs_clocks(&self) -> bool {
         self.merging == Merging::IgnoringClocks && self.has_observed(|node| node.has_read_clock)
     }
@@ -265,7 +265,8 @@ impl Servers {
         self.setup.bounds.kills > 0 || restarts.iter().any(|change| self.rosters.was_possible(*change))
     }
 
-    /// Returns warnings of what nodes could not read since the last call, and of their other errors. Some only explain a failure.
+    /// Removes and returns the warnings about data that nodes could not deserialize, and about their other errors. Those that
+    /// only explain a failure are returned only if `has_failed`.
     pub(crate) fn take_warnings(&mut self, has_failed: bool) -> Vec<String> {
         let findings: BTreeMap<_, _> =
             self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).compact_collect();

@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) struct Rosters {
     bounds: Bounds,
-    /// The faults that the bounds follow from, if they do.
+    /// The test's declared faults, if the bounds were derived from them. Otherwise empty.
     declared: Vec<Nemesis>,
     /// The first entry is the roster of the initial state.
     all: Vec<Entry>,
@@ -24,7 +24,8 @@ pub(crate) struct Rosters {
     after_change: FastMap<(RosterId, NodeChange, NodeIndex), RosterId>,
 }
 
-/// The budget for changes is here and not in each state, which keeps the states of other searches small.
+/// A roster with the remaining budget for node changes. The budget is here and not in each state, which keeps states small in
+/// searches without such changes.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Key {
     roster: Roster,
@@ -136,7 +137,8 @@ impl Rosters {
         id
     }
 
-    /// Whether the faults of a kind are aimed at a node, if the test declares any.
+    /// Whether a fault of this kind may hit a node. It may hit any node unless the test declares such faults and aims them at
+    /// roles.
     fn may_hit(&self, kind: FaultKind, roster: &Roster, node: usize) -> bool {
         let mut faults = self.declared.iter().filter(|fault| fault.kind == kind).peekable();
         faults.peek().is_none() || faults.any(|fault| roster.has_role(node, fault.aimed_at()))

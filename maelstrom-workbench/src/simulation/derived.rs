@@ -179,6 +179,9 @@ impl TestDefinition {
     }
 
     /// Returns the test's derived load, if it has one.
+    ///
+    /// # Panics
+    /// If the test has a mistake that concerns this load.
     #[track_caller]
     pub(super) fn derived_load(&self) -> Option<Arc<DerivedLoad>> {
         let Derivation { first, later, hints, load, .. } = &self.derivation;

@@ -221,7 +221,8 @@ fn in_turn(first: Scenario, second: Scenario) -> Scenario {
 }
 
 impl TestDefinition {
-    /// A misspelt name would leave nothing out, and one that the model handles would hide wrong replies.
+    /// Panics unless each name given to `outside_model` is handled by a node, and not by the model. A misspelt name would leave
+    /// nothing out, and one that the model handles would hide wrong replies.
     #[track_caller]
     pub(super) fn check_outside_model(&self) {
         let Operations::Typed(typed) = &self.operations else { return };

@@ -352,8 +352,8 @@ impl ClusterOptions {
         }
     }
 
-    /// Returns the time ranges in which the first steps of a recurring fault have to happen, so that they fit into the run. The
-    /// result is empty if they are not constrained.
+    /// Returns the ranges from which the delays before the first steps of a recurring fault are drawn, so that a short run meets
+    /// the fault. The result is empty if the delays are not constrained.
     pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
         // After a kill at the very beginning, most of a short run would be a recovery without late messages.
         let is_short = self.variation.steering.as_ref().is_some_and(|it| it.strategy.makes_messages_late());

@@ -7,28 +7,28 @@ use crate::{Value, history::Operation};
 
 const MB: usize = 1 << 20;
 
-/// The text of one entry, with the blanks, comments and log lines before it.
+/// The maximum size of one entry's text, including the blanks, comments and log lines before it.
 pub(crate) const MAX_ENTRY_BYTES: usize = 64 * MB;
 
-/// The memory of a history, however much the machine has.
+/// The maximum memory that a history may take, however much the machine has.
 const MAX_MEMORY: u64 = 8 << 30;
 
-/// The memory that a history may take on any machine. Smaller ones are read without asking how much there is.
+/// The memory that a history may take on any machine. Smaller histories are read without querying the available memory.
 const MIN_MEMORY: usize = 16 * MB;
 
 /// What the allocator adds to a block, at most.
 const ALLOCATION: usize = 32;
 
-/// A value in a list, which may have doubled just before.
+/// The bytes that a value takes in a list whose capacity may have just doubled.
 pub(crate) const GROWING_VALUE: usize = 2 * size_of::<Value>();
 
-/// The first node of a map, which has capacity for eleven fields.
+/// The bytes that the first node of a map takes. It has capacity for eleven fields.
 pub(crate) const MAP: usize = 11 * (size_of::<String>() + size_of::<Value>()) + ALLOCATION;
 
-/// A field, in nodes that are half full.
+/// The bytes that a field of a map takes, assuming that the map's nodes are half full.
 pub(crate) const FIELD: usize = 2 * (size_of::<String>() + size_of::<Value>()) + ALLOCATION;
 
-/// An entry with its pairing and its line, in lists that grow by a quarter.
+/// The bytes that an entry takes with its pairing and its line number, in lists that grow by a quarter.
 pub(crate) const ENTRY: usize = (size_of::<Operation>() + 32) * 5 / 4;
 
 /// The memory that a byte of JSON can take once it is parsed. The worst text is `{"":{"":…`.
@@ -87,7 +87,8 @@ impl Budget {
         self.spent.saturating_sub(entries * ENTRY)
     }
 
-    /// Adds a value that an entry got afterwards. If it exceeds the limit, the next entry is refused.
+    /// Accounts for a value that was copied into an entry after the entry was added. If that exceeds the limit, the next entry is
+    /// refused.
     #[cfg(feature = "edn")]
     pub(crate) fn spend_on_copy(&mut self, value: &Value) {
         self.spent += heap(value);
@@ -139,7 +140,7 @@ static MEMORY: LazyLock<usize> = LazyLock::new(|| {
     usize::try_from(least).unwrap_or(usize::MAX / 3).max(MIN_MEMORY)
 });
 
-/// Returns the bytes that the process has not taken yet.
+/// Returns how many more bytes the process can allocate within its limits.
 fn free_memory() -> usize {
     let left = |limit: Option<u64>, label| {
         Some(limit?.saturating_sub(number_after("/proc/self/status", label)? * 1024))
@@ -150,12 +151,13 @@ fn free_memory() -> usize {
     least.and_then(|bytes| bytes.try_into().ok()).unwrap_or(usize::MAX)
 }
 
-/// Only Linux has these files, and only it enforces `ulimit -v`.
+/// Returns the process's limit on address space (`ulimit -v`), in bytes. Only Linux has the file that is read, and only Linux
+/// enforces that limit.
 fn address_space() -> Option<u64> {
     number_after("/proc/self/limits", "Max address space")
 }
 
-/// Returns that of the machine, or of the container.
+/// Returns the memory of the machine in bytes, or the limit of the container if that is lower.
 fn physical_memory() -> Option<u64> {
     let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024);
     let groups = read_lossy("/proc/self/cgroup").unwrap_or_default();

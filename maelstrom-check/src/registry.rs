@@ -21,14 +21,14 @@ use crate::{
 pub(crate) struct Workload {
     name: &'static str,
     checker: Checker,
-    /// The function without which the others have nothing to observe.
+    /// The function that changes the state. Without it, the other functions have nothing to observe.
     pub(crate) write: &'static str,
     others: Functions,
     /// The function that reads what is left at the end of a run.
     pub(crate) final_read: Option<&'static str>,
-    /// The functions that the state may rightly refuse.
+    /// The functions that a correct node may refuse because of its state, such as `cas`.
     refusable: &'static [&'static str],
-    /// The functions that a client performs without its node.
+    /// The functions that a client performs by itself, without a request to its node.
     of_clients: &'static [&'static str],
     pub(crate) reads: Reads,
 }
@@ -46,7 +46,7 @@ pub(crate) enum Reads {
 /// The functions of a workload besides its write.
 enum Functions {
     Only(&'static [&'static str]),
-    /// Jepsen's tests name transactions freely. Their checkers reject values of another shape.
+    /// Any function name is accepted, since Jepsen's tests name transactions freely. The checkers reject values of another shape.
     Any,
 }
 
@@ -149,7 +149,7 @@ impl Workload {
         Self::recorded().find(|workload| workload.name == name)
     }
 
-    /// Whether Maelstrom has no checker for it, and so no verdict to compare with.
+    /// Whether Maelstrom has no checker for this workload, and so no verdict to compare with.
     pub(crate) fn is_only_of_jepsen(&self) -> bool {
         OF_JEPSEN.iter().any(|workload| workload.name == self.name)
     }
@@ -175,7 +175,7 @@ impl Workload {
         self.of_clients.contains(&f)
     }
 
-    /// Whether the state may rightly refuse a function. The workload's checker judges each refusal.
+    /// Whether a correct node may refuse this function because of its state. The workload's checker judges each refusal.
     pub(crate) fn may_refuse(&self, f: &str) -> bool {
         self.refusable.contains(&f)
     }

@@ -40,7 +40,8 @@ pub fn shortened_with_size(text: &str, max_chars: usize) -> Cow<'_, str> {
     }
 }
 
-/// Returns a text, or both its ends with `…` between them. The cause of an error may come first or last.
+/// Shortens a text that is too long by replacing its middle with `…`. Both ends are kept, since the cause of an error may come
+/// first or last.
 pub fn abridged(text: &str, max_chars: usize) -> Cow<'_, str> {
     if text.chars().nth(max_chars).is_none() {
         return text.into();

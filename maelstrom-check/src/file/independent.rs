@@ -9,7 +9,8 @@ use crate::{
     history::{History, Operation},
 };
 
-/// Checks the entries of each key, without the key, as a history. They keep their indices.
+/// Splits a history by key, and checks each part as a history of its own, with the key removed from its values. The entries keep
+/// their indices.
 ///
 /// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first of the worst,
 /// and each key that has another kind of anomaly.
@@ -70,7 +71,7 @@ fn explain_invalid(results: &[(&Value, CheckResult)]) -> Option<(String, Evidenc
     Some((text + &format::others(others, "key", "went wrong as well"), evidence))
 }
 
-/// Returns the fields in which an invalid result has its anomalies.
+/// Returns names for the kinds of anomalies in an invalid result, taken from the fields that report them.
 fn kinds_of_anomalies(result: &CheckResult) -> BTreeSet<&str> {
     let mut kinds = BTreeSet::new();
 

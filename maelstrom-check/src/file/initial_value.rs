@@ -15,10 +15,11 @@ use crate::{
     history::{History, Kind, Operation},
 };
 
-/// The number of first values that are tried. Each takes a search.
+/// The maximum number of initial values that are tried. Each takes a search.
 const MAX_TRIALS: usize = 3;
 
-/// Checks registers with keys. `check` gets the first value of some keys, and that of all others.
+/// Checks registers with keys, and tries other initial values if the history is invalid with null. `check` gets the initial
+/// values of some keys, and the initial value of all other keys.
 pub(super) fn check_registers(
     history: &History,
     check: impl Fn(&BTreeMap<&Value, &Value>, &Value) -> CheckResult,
@@ -84,7 +85,8 @@ pub(super) fn check_registers(
     best
 }
 
-/// Checks a set or a counter. `check` takes it to start empty, or at 0.
+/// Checks a set or a counter, and tries the first read as the initial value if the history is invalid otherwise. `check` assumes
+/// that the object starts empty, or at 0.
 pub(super) fn check_collection(
     history: &History,
     options: &Options,
@@ -129,7 +131,8 @@ fn unknown(result: &CheckResult, text: String, read: &Operation) -> CheckResult 
         .prove(Evidence::of([read.index]))
 }
 
-/// Returns how much of an invalid history is right: up to which entry, and in all but how many keys.
+/// Returns a score for how much of an invalid history is correct: the later its first wrong entry and the fewer its invalid keys,
+/// the greater.
 fn progress(result: &CheckResult) -> (Option<usize>, Reverse<usize>) {
     let first_wrong = result.evidence().linearization_failure.as_ref().map(|failure| failure.index);
     (first_wrong, Reverse(invalid_keys(result).len()))
@@ -139,8 +142,8 @@ fn invalid_keys(result: &CheckResult) -> &[Value] {
     result.result().get("failures").and_then(Value::as_list).unwrap_or_default()
 }
 
-/// Returns the history of a set without these elements. `None` if they can't have been there all along: a read lacks one, or a
-/// client adds one.
+/// Returns the history of a set with its supposed initial `elements` removed from all reads. Returns `None` if they can't have
+/// been there from the start, because a read lacks one or a client adds one.
 fn without_first_elements(history: &History, elements: &[Value]) -> Option<History> {
     let elements: BTreeSet<&Value> = elements.iter().collect();
     let mut rest = History::with_capacity(history.len());
@@ -161,7 +164,8 @@ fn without_first_elements(history: &History, elements: &[Value]) -> Option<Histo
     Some(rest)
 }
 
-/// A value that an operation found in a register which had not surely been written when it began.
+/// A candidate for a register's initial value: one that an operation saw, having begun before any write to the register
+/// succeeded.
 struct Observation<'h> {
     success: &'h Operation,
     key: &'h Value,
@@ -169,13 +173,14 @@ struct Observation<'h> {
     origin: Origin,
 }
 
-/// Where such a value may come from. The first is the best sign of a first value.
+/// The possible origin of an observed value, from the strongest sign of an initial value to the weakest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Origin {
-    /// No write of it had begun.
+    /// No write of the value had begun.
     Start,
     Write,
-    /// That the write took effect is far more likely than a start with this very value, unless it is 0.
+    /// Only a failed write of the value had begun. That this write took effect is far more likely than that the register started
+    /// with the same value, unless the value is 0.
     FailedWrite,
 }
 

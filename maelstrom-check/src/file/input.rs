@@ -10,7 +10,8 @@ use crate::{
     limits::{self, MAX_ENTRY_BYTES},
 };
 
-/// The text of a whole file. This ends one whose entries are few, and far apart.
+/// The maximum size of a file's text. It stops the reading of a file whose entries are too few and far apart to reach other
+/// limits.
 const MAX_TEXT_BYTES: u64 = 16 << 30;
 
 /// How much is read at a time.
@@ -18,7 +19,7 @@ const CHUNK: usize = 1 << 16;
 
 const GZIP: &[u8] = b"\x1f\x8b";
 
-/// The beginnings of files that are given by mistake, each with what to do.
+/// The magic bytes of unsupported formats that users may pass by mistake, each with the advice for the error message.
 const OTHER_FORMATS: [(&[u8], &str); 6] = [
     (GZIP, "compressed twice; unpack it once"),
     (b"PK\x03\x04", "a zip archive; unpack it"),
@@ -38,12 +39,12 @@ pub(super) struct Input<'r> {
     is_at_end: bool,
     /// The line of the next byte, from 1.
     line: usize,
-    /// Where the last entry ended: the number of bytes until then, and the line.
+    /// The byte offset and the line at which the last entry ended.
     mark: (u64, usize),
 }
 
 impl<'r> Input<'r> {
-    /// Begins to read a file, which its first bytes may show to be compressed.
+    /// Starts to read a file, and decompresses it if it begins with the magic bytes of gzip.
     pub(super) fn open(source: impl Read + 'r) -> Result<Self, ReadError> {
         let mut input = Self::new(Box::new(source));
         if input.starts_with(GZIP)? {
@@ -65,7 +66,7 @@ impl<'r> Input<'r> {
         Ok(input)
     }
 
-    /// Reads a part of the line with this number.
+    /// Creates an input from text that is part of line `line` of a file.
     pub(super) fn of_line(text: &[u8], line: usize) -> Self {
         Self { buffer: text.to_vec(), is_at_end: true, line, ..Self::new(Box::new(io::empty())) }
     }
@@ -79,7 +80,7 @@ impl<'r> Input<'r> {
         ReadError::new(self.line, text)
     }
 
-    /// Notes that an entry has ended, so that the limit for the next one counts from here.
+    /// Records that an entry has ended, so that the size limit for the next one counts from here.
     pub(super) fn end_entry(&mut self) {
         self.mark = (self.position(), self.line);
     }
@@ -129,13 +130,13 @@ impl<'r> Input<'r> {
         Ok(None)
     }
 
-    /// Passes bytes that were looked at, and of which none ends a line.
+    /// Skips `count` bytes, which have to be in the buffer already and must not contain a line break.
     #[inline]
     pub(super) fn advance(&mut self, count: usize) {
         self.next += count;
     }
 
-    /// Passes the bytes for which a condition holds. They go to `keep`, in pieces.
+    /// Consumes bytes while `holds` accepts them, and passes them to `keep` in chunks.
     #[inline]
     pub(super) fn take_while(
         &mut self,
@@ -170,7 +171,7 @@ impl<'r> Input<'r> {
         Self { source, buffer: Vec::new(), next: 0, passed: 0, is_at_end: false, line: 1, mark: (0, 1) }
     }
 
-    /// Returns what has not been passed yet.
+    /// Returns a reader of the bytes that have not been consumed yet.
     fn into_rest(mut self) -> impl Read + 'r {
         // A terminal would wait for another end of its input.
         let source = self.source.take(if self.is_at_end { 0 } else { u64::MAX });
@@ -182,7 +183,8 @@ impl<'r> Input<'r> {
         self.passed + self.next as u64
     }
 
-    /// All input comes through here, so that no loop of a parser can go on beyond the limits.
+    /// Reads the next chunk into the buffer, and enforces the size limits. All input passes through here, so no loop of a parser
+    /// can exceed them.
     fn read_more(&mut self) -> Result<(), ReadError> {
         let (entry_start, entry_line) = self.mark;
         // The chunk that comes now must not make a copy of the entry double its memory once more.

@@ -9,7 +9,7 @@ use crate::{
     value::MAX_DEPTH,
 };
 
-/// A longer line may be a whole history.
+/// The maximum length of a line that is tried as a single entry. A longer line may hold a whole history.
 const MAX_LINE: usize = 1 << 20;
 
 /// Reads the rest of the line if it is one entry, as it nearly always is. That saves the search for the entry's end.
@@ -69,7 +69,7 @@ struct Nesting {
 }
 
 impl Nesting {
-    /// Whether the next byte belongs to the object.
+    /// Feeds the next byte to the scanner, and returns whether it still belongs to the object.
     fn takes(&mut self, byte: u8) -> bool {
         if self.has_ended {
             return false;

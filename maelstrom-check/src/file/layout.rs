@@ -115,7 +115,7 @@ fn expect_end(input: &mut Input<'_>, entries: &Entries) -> Result<(), ReadError>
     }
 }
 
-/// Returns the error for what stands where an entry should begin.
+/// Returns the error for unexpected text where an entry should begin.
 fn no_entry(input: &mut Input<'_>, syntax: Syntax) -> Result<ReadError, ReadError> {
     let next = input.look_ahead(80)?;
     let line: Vec<u8> = next.iter().copied().take(80).take_while(|byte| is_in_line(*byte)).collect();
@@ -125,7 +125,8 @@ fn no_entry(input: &mut Input<'_>, syntax: Syntax) -> Result<ReadError, ReadErro
     Ok(input.error(&format!("not {name}: expected an entry, `{{…}}`, but found `{found}`")))
 }
 
-/// Passes what may stand between entries. People who annotate a history use the comments of any language.
+/// Skips blanks and comments between entries, and returns the next byte. It also accepts `//` and `#` comments, since people
+/// annotate histories in the style of any language.
 fn skip_between(input: &mut Input<'_>, entries: &Entries) -> Result<Option<u8>, ReadError> {
     // The usual case, which is worth a shortcut: the next entry begins on the next line.
     if input.starts_with(b"\n{")? {

@@ -8,7 +8,8 @@ use super::{
 };
 use crate::{Value, checker::CheckError, history::History, limits};
 
-/// The bytes that a checker takes beside the history, if all operations are wrong. They are measured, and rounded up.
+/// The worst-case memory that a checker needs in addition to the history, when all operations are wrong. The figures were
+/// measured, and rounded up.
 struct Cost {
     per_entry: usize,
     copies_of_values: usize,

@@ -258,7 +258,7 @@ impl History {
 pub struct FileError {
     path: PathBuf,
     line: Option<usize>,
-    /// With the line, if there is one.
+    /// The error message, including the line number if there is one.
     text: String,
 }
 

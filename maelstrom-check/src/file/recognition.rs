@@ -4,7 +4,7 @@ use super::HistoryFile;
 use crate::{Value, registry::Workload};
 
 impl HistoryFile {
-    /// Returns the workloads whose functions and values all operations of the history have.
+    /// Returns the workloads that the history can belong to: those that match the functions and values of all its operations.
     ///
     /// If there is none, returns those that come nearest, whose [`check`](Self::check) names what does not fit. A history that
     /// has the write of no workload, or no operations, has no such ones.
@@ -22,7 +22,7 @@ impl HistoryFile {
         self.with_one_counter(nearest.map(|(name, _)| name).collect())
     }
 
-    /// Returns the workloads that would understand the history.
+    /// Returns the workloads that all operations of the history match.
     pub(super) fn fitting_workloads(&self) -> Vec<&'static str> {
         if self.history.outline().client_operations().next().is_none() {
             return Vec::new();
@@ -30,7 +30,7 @@ impl HistoryFile {
         self.with_one_counter(names().filter(|name| self.fits(name)).collect())
     }
 
-    /// Chooses between the two counters if nothing else is left, as they have the same checker.
+    /// If the only candidates are the two counters, which share a checker, picks one: `pn-counter` if the counter ever decreases.
     fn with_one_counter(&self, workloads: Vec<&'static str>) -> Vec<&'static str> {
         if workloads != ["g-counter", "pn-counter"] {
             return workloads;

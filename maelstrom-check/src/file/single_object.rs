@@ -12,7 +12,8 @@ use crate::{
 const HELD: &str = "held";
 
 impl SingleObject {
-    /// Makes a history of this object one of `lin-kv`.
+    /// Converts a history of this object to one of `lin-kv`, by giving each operation a key. The operations of a lock become
+    /// `cas`.
     pub(super) fn add_key(self, history: &mut History) {
         for operation in clients(history) {
             let (key, value) = match (self, operation.f.as_str()) {

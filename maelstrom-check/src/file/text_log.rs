@@ -230,7 +230,7 @@ fn key(name: &str) -> Form {
     Form::Keyword(name.to_owned())
 }
 
-/// An error is a keyword, a vector, or any text.
+/// Parses the error at the end of an entry: one EDN form, such as a keyword or a vector, or else plain text.
 fn parse_error(text: &[u8], budget: &Budget) -> Form {
     let mut input = Input::of_line(text, 0);
 

@@ -6,7 +6,7 @@ use super::HistoryFile;
 use crate::history::{History, Moment, Operation, Process, ReadError};
 
 impl HistoryFile {
-    /// Fails if the time of a process goes back, which no recorder's does.
+    /// Fails if the time of a process goes backwards, which can't happen in a real recording.
     pub(super) fn check_times_of_processes(&self) -> Result<(), ReadError> {
         if self.out_of_order.is_none() {
             return Ok(());
@@ -31,8 +31,8 @@ impl HistoryFile {
         Ok(())
     }
 
-    /// Returns the history with times that a picture can have. If its own are of no use, each entry gets its place in the file
-    /// in ms, and the name of that place is returned too: `line`, `index` or `entry`.
+    /// Returns the history with times that are suitable for a diagram. If the file's own times are not, each entry's location in
+    /// the file is used as its time in ms, and the kind of location is returned too: `line`, `index` or `entry`.
     #[doc(hidden)]
     pub fn timeline(&self) -> (History, Option<&'static str>) {
         const MS: u64 = 1_000_000;
@@ -57,12 +57,12 @@ impl HistoryFile {
         (history, Some(unit))
     }
 
-    /// Whether the times can be nanoseconds since the start of a test. In a picture, those of a counter or of a calendar
-    /// would all be at one point.
+    /// Whether the times are plausible as nanoseconds since the start of a test. Times from a counter or a calendar clock are
+    /// not, and a diagram would show them all at one point.
     fn has_clock_of_run(&self) -> bool {
-        /// What a picture tells apart, in ns.
+        /// The smallest interval that a diagram can show, in ns.
         const RESOLUTION: u64 = 1_000;
-        /// How many times its own length an excerpt may be from the start.
+        /// The maximum time of the first entry, as a multiple of the history's duration.
         const MAX_OFFSET: u64 = 1_000;
 
         let times = || self.history.outline().client_operations().map(|(_, operation)| operation.time);
@@ -72,7 +72,8 @@ impl HistoryFile {
         self.has_times && length / RESOLUTION >= times().count() as u64 && first / MAX_OFFSET <= length
     }
 
-    /// Makes explanations say where entries are. If some lack a time, the others' count for no latency either.
+    /// Makes explanations refer to entries by their location in the file. If some entries lack a time, sets all times to 0, so
+    /// that no latencies are computed from the rest.
     pub(super) fn name_entries_by_places(&mut self) {
         self.history.set_places(&self.lines, self.has_indices);
 
@@ -81,7 +82,7 @@ impl HistoryFile {
         }
     }
 
-    /// `line 7`, or `line 1, index 6` if that has other entries as well.
+    /// Formats the location of an entry: `line 7`, or `line 1, index 6` if the line has other entries as well.
     pub(super) fn place(&self, position: usize) -> String {
         match self.history.moment(&self.history.outline().operations()[position]) {
             line @ Moment::Line(_) => line.to_string(),
@@ -98,7 +99,7 @@ pub fn places(file: &HistoryFile) -> Vec<Moment> {
     history.outline().operations().iter().map(|entry| history.moment(entry)).collect()
 }
 
-/// Returns a history with its entries in the order of their times. Those of each process must be in it already.
+/// Returns a history with its entries sorted by time. The entries of each process must already be in that order.
 pub(super) fn sorted(history: History) -> History {
     let mut operations = history.into_operations();
     operations.sort_unstable_by_key(|operation| (operation.time, operation.index));

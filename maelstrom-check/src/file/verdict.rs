@@ -20,10 +20,10 @@ use crate::{
     rule::judge_recorded,
 };
 
-/// The length of an explanation or a warning, which may quote a name of any length.
+/// The maximum length of an explanation or a warning, which may quote a name of any length.
 const MAX_CHARS: usize = 4000;
 
-/// What a history can't say of a lock, and what makes a right one look wrong.
+/// The assumption that is reported for an invalid history of a lock. A correct lock of another kind would look wrong too.
 const OF_LOCKS: &str =
     "a lock has one holder, who can't acquire it again; semaphores and reentrant locks are not checked";
 
@@ -136,7 +136,7 @@ impl HistoryFile {
         Ok(CheckResult::failed(CheckError::malformed(index, text)))
     }
 
-    /// Makes the history one that the checker of a workload takes. Fails if it has no shape of that workload.
+    /// Translates the history into the form that the workload's checker expects. Fails if it matches no shape of that workload.
     fn prepare(&mut self, workload: &'static Workload, options: &Options) -> Result<Reading, CheckError> {
         let reading = self.understand(workload, options)?;
         let Shape { object, has_keys, .. } = reading.shape;
@@ -154,7 +154,7 @@ impl HistoryFile {
         Ok(reading)
     }
 
-    /// Puts the texts of a result into the terms of the file.
+    /// Truncates the texts of a result, and adds the location of a malformed entry or a hint about the file to its explanation.
     fn finish(&self, result: CheckResult) -> CheckResult {
         let result = result.truncate_texts(MAX_CHARS);
 
@@ -181,8 +181,8 @@ impl HistoryFile {
         result.explain(Some(explanation))
     }
 
-    /// Whether Maelstrom may have judged more than this file has. A text does not say which reads are final, and a log has no
-    /// completion for an operation that has crashed its client.
+    /// Whether this file may lack information that Maelstrom's own check had. The text format does not say which reads are final,
+    /// and a log has no completion for an operation that has crashed its client.
     fn may_lack_parts(&self, workload: &str) -> bool {
         let has_final_reads = Workload::find(workload).is_some_and(|it| it.final_read.is_some());
         let is_unfinished =
@@ -195,7 +195,7 @@ impl HistoryFile {
         self.history.outline().operations().iter().any(|entry| entry.is_final)
     }
 
-    /// `history.edn: line 7`.
+    /// Formats the location of an entry, with the file's name if it has one: `history.edn: line 7`.
     fn place_in_file(&self, position: usize) -> String {
         let place = self.place(position);
         self.path.as_ref().map_or_else(|| place.clone(), |path| format!("{}: {place}", path.display()))

@@ -168,7 +168,7 @@ fn number(value: Value, name: &str) -> Result<u64, String> {
         .ok_or_else(|| format!("`{name}` is {}, but must be a non-negative integer", format::value(&value)))
 }
 
-/// As a line of a history.
+/// Serializes the entry as one line of a history.
 impl Serialize for Operation {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
@@ -208,7 +208,7 @@ impl ReadError {
         Self { line, text: format::truncated(text, MAX_CHARS) }
     }
 
-    /// Adds which entry of the file it is about, from 1.
+    /// Prefixes the error with the number of the entry in the file, counted from 1.
     #[cfg(feature = "edn")]
     pub(crate) fn in_entry(self, number: usize) -> Self {
         Self { text: format!("in entry {number} of the file: {}", self.text), ..self }

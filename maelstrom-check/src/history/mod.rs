@@ -58,7 +58,7 @@ pub struct History {
     senders: HashMap<Process, String>,
     /// What explanations call the clients of some processes.
     client_names: BTreeMap<u64, String>,
-    /// Set while it is checked as a file.
+    /// The locations of the entries in their file. Set only while the history is checked as a file.
     places: Option<Arc<Places>>,
 }
 
@@ -223,7 +223,8 @@ impl History {
         self.push(operation).map_err(|error| error.to_string())
     }
 
-    /// All operations, for changes that keep their indices, processes and kinds.
+    /// Returns all operations mutably, after unpacking their values. The caller must not change their indices, processes or
+    /// kinds.
     #[cfg(feature = "edn")]
     pub(crate) fn operations_mut(&mut self) -> &mut [Operation] {
         if let Some(packed) = self.packed.take() {
@@ -236,7 +237,8 @@ impl History {
         &mut self.operations
     }
 
-    /// The [outline](Self::outline), for changes that also keep the values of successful reads.
+    /// Returns the entries of the [outline](Self::outline) mutably. The caller must not change their indices, processes or kinds,
+    /// or the values of successful reads.
     #[cfg(feature = "edn")]
     pub(crate) fn outline_mut(&mut self) -> &mut [Operation] {
         if let Some(packed) = &mut self.packed {

@@ -37,7 +37,7 @@ pub(super) struct Places {
 }
 
 impl History {
-    /// Returns what an explanation says to lead its reader to an entry.
+    /// Returns how explanations refer to an entry: by its time in a run, or by its location in a file.
     pub(crate) fn moment(&self, entry: &Operation) -> Moment {
         self.places.as_ref().map_or(Moment::Nanoseconds(entry.time), |places| places.of(entry.index))
     }
@@ -47,18 +47,19 @@ impl History {
         self.places.is_some()
     }
 
-    /// Returns ` at line 7`, for a text that needs no time in a run, whose report marks the entry.
+    /// Returns ` at line 7` for an entry of a file. For a run it returns an empty string, since the report marks the entry.
     pub(crate) fn at_place(&self, entry: &Operation) -> String {
         if self.is_of_file() { format!(" at {}", self.moment(entry)) } else { String::new() }
     }
 
-    /// Returns the subject of an error about an entry. That of a file begins with the entry's place.
+    /// Returns the subject for an error message about an entry: `operation 7`, or just `the operation` for a file, whose messages
+    /// begin with the entry's location.
     #[cfg(any(feature = "kafka", feature = "lin-kv", feature = "txn"))]
     pub(crate) fn subject(&self, entry: &Operation) -> String {
         if self.is_of_file() { "the operation".to_owned() } else { format!("operation {}", entry.index) }
     }
 
-    /// Makes a part of a history name its entries as the whole does.
+    /// Makes this history, which is a part of `whole`, refer to its entries by the same locations.
     #[cfg(feature = "edn")]
     pub(crate) fn name_like(&mut self, whole: &Self) {
         self.places.clone_from(&whole.places);
@@ -73,7 +74,8 @@ impl History {
 }
 
 impl Places {
-    /// Goes by the index, which an entry keeps in any part of its history.
+    /// Returns the location of the entry with this index. It looks up the index, because an entry keeps that in any part of its
+    /// history.
     fn of(&self, index: usize) -> Moment {
         let position = self.entries.partition_point(|(other, _)| *other < index);
         let line_of = |position: Option<usize>| Some(self.entries.get(position?)?.1);

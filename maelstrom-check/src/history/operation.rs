@@ -6,7 +6,7 @@ use smol_str::SmolStr;
 
 use crate::Value;
 
-/// The further field that marks both entries of a one-way message.
+/// The name of the extra field that marks both entries of a one-way message.
 pub const ONE_WAY: &str = "one-way?";
 
 /// An entry of a history: an invocation or a completion.

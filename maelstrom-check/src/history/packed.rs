@@ -16,15 +16,15 @@ use std::{
 use super::Process;
 use crate::Value;
 
-/// The length from which on a list is packed.
+/// The minimum length of a list that is packed.
 const MIN_LENGTH: usize = 32;
-/// The number of series that a list is compared with, besides that of its process.
+/// The number of recently used series that a new list is compared with, besides the last series of its process.
 const MAX_RECENT: usize = 64;
 
 /// Lists, each known by the position of its entry in a history.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PackedLists {
-    /// In the order of their positions.
+    /// The lists, in the order of their positions.
     lists: Vec<List>,
     series: Vec<Series>,
     /// The series of each process's last list. It is never iterated.
@@ -43,7 +43,7 @@ struct List {
 /// The number of a list in its series, from 0.
 type Version = u16;
 
-/// Lists of which each has all elements of the one before it, in the same order.
+/// A sequence of lists, each of which contains all elements of the previous one in the same order.
 #[derive(Clone, Debug)]
 struct Series {
     /// The elements of the last list.
@@ -51,7 +51,8 @@ struct Series {
     /// The first list that has each element. Empty while there is only one list.
     since: Vec<Version>,
     last: Version,
-    /// Unpacking a list takes a pass over the last one, so that may have only twice the length of the first.
+    /// The maximum length of the last list: twice that of the first. It is limited because unpacking any list takes a pass over
+    /// the last.
     max_length: usize,
 }
 
@@ -120,7 +121,8 @@ impl Series {
         Self { elements: Integers::new(elements), since: Vec::new(), last: 0, max_length: 2 * elements.len() }
     }
 
-    /// Makes a list the last one, if it has all elements of that in their order. Returns whether it has.
+    /// Appends a list to the series, if it contains all elements of the last list in the same order. Returns whether it was
+    /// accepted.
     fn extend(&mut self, list: &[u32]) -> bool {
         if list.len() > self.max_length || self.last == Version::MAX {
             return false;

@@ -7,7 +7,7 @@
 use super::{Kind, Operation};
 use crate::Value;
 
-/// The further field with the types of the requests that an operation has sent so far, in their order.
+/// The name of the extra field that lists the types of the requests that an operation has sent so far, in order.
 pub const REQUEST_TYPES: &str = "request-types";
 
 /// A request that a node was to answer.
@@ -15,7 +15,7 @@ pub const REQUEST_TYPES: &str = "request-types";
 pub struct SentRequest<'h> {
     /// The request's message type.
     pub name: &'h str,
-    /// How it has ended. If not with a success, its error is that of the operation.
+    /// The request's outcome. If it did not succeed, its error is that of the operation.
     pub kind: Kind,
 }
 
@@ -31,8 +31,9 @@ pub fn sent_requests(end: &Operation) -> impl Iterator<Item = SentRequest<'_>> {
     earlier.chain(last.map(|name| SentRequest { name, kind: end.kind }))
 }
 
-/// Whether a client of a log has crashed or gone back to the beginning, in a history without [`REQUEST_TYPES`], such as
-/// Maelstrom's. A request called `crash` never ends like that, without a reply and without an error.
+/// Whether an operation is a Kafka client's crash or seek to the beginning, which sends no request. This is for histories without
+/// [`REQUEST_TYPES`], such as Maelstrom's. A real request called `crash` is not mistaken for one, as it never ends without both a
+/// reply and an error.
 fn is_act_of_client(end: &Operation) -> bool {
     let has_crashed = end.f == "crash" && end.kind == Kind::Info && end.error.is_none();
     has_crashed || end.further.contains_key("seek-to-beginning?")

@@ -4,7 +4,7 @@ use std::{borrow::Cow, collections::BTreeMap, error::Error, fmt, io};
 
 use crate::value::RawText;
 
-/// The name of the version in every format.
+/// The name of the field that holds the version, in every format.
 pub const KEY: &str = "format-version";
 
 /// The newest version of a format that can be read.
@@ -52,7 +52,7 @@ impl Version {
 }
 
 impl VersionError {
-    /// Whether the version is a valid one, of a later release.
+    /// Whether the version is a valid number, but from a later release than this one.
     pub fn is_newer(&self) -> bool {
         self.is_newer
     }

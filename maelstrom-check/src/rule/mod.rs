@@ -23,9 +23,9 @@ use crate::{
     registry::Workload,
 };
 
-/// The checker whose result has the gaps of a run.
+/// The name of the checker whose result reports the evidence that a run lacks.
 const STATS: &str = "stats";
-/// The field of that result with the index of a wrong reply.
+/// The field of the `stats` result that holds the index of a wrong reply.
 const WITNESS: &str = "witness";
 
 /// Returns the results of all checkers for a run, by name, given the result of its workload's `own` checker.
@@ -62,7 +62,8 @@ pub fn judge_run(
     results
 }
 
-/// Whether the result of this name shows wrong behaviour. Maelstrom's `stats` is also invalid without any.
+/// Whether the result of the checker `name` proves wrong behaviour. An invalid `stats` need not, since Maelstrom's is also
+/// invalid if some function merely never succeeded.
 pub fn has_witness(name: &str, result: &CheckResult) -> bool {
     result.verdict() == Verdict::Invalid && (name != STATS || result.cause() == Some(Cause::WrongReply))
 }
@@ -86,7 +87,7 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
         .collect()
 }
 
-/// Whether nothing but the nodes has kept requests from being served.
+/// Whether the run had no faults and was not interrupted, so that only the nodes can be responsible for unserved requests.
 fn is_undisturbed(history: &History, options: &Options) -> bool {
     let has_faults = history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis);
     !has_faults && !options.interrupted

@@ -89,7 +89,8 @@ fn merged(results: &[(String, CheckResult)], remark: &str) -> CheckResult {
         .assume(own.assumptions().iter().cloned())
 }
 
-/// Returns the result of `stats` by the gaps. In a file it says where a final operation or a wrong reply is.
+/// Returns the result of `stats`, with the verdict that the `missing` evidence implies. For a file, the explanation also says
+/// where the unserved final operation or the wrong reply is.
 fn stats(missing: &[Gap], history: &History, options: &Options) -> CheckResult {
     let result = apply(&check_stats(history, options), missing);
 

@@ -11,10 +11,10 @@ use crate::{
     history::{History, Kind, requests::sent_requests},
 };
 
-/// The number of last operations that have to time out, if none has before.
+/// The minimum number of timeouts at the end that count as a stall, if there was no timeout before.
 const MIN_TIMEOUTS: usize = 2;
 
-/// The operations at a node and of a function. `None` stands for all, so wider groups come first.
+/// A group of operations, selected by node and function. `None` matches all, so wider groups sort first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Group<'h> {
     node: Option<&'h str>,
@@ -69,7 +69,8 @@ impl Timeouts {
         }
     }
 
-    /// Where timeouts are usual, or a scenario may want them, it takes more. A group without any answer is a gap instead.
+    /// Whether the timeouts at the end indicate a stall. More are needed if there were earlier timeouts, or if a scenario may
+    /// want them. A group without any answer is not a stall, and is reported as missing evidence instead.
     fn is_stall(&self, options: &Options) -> bool {
         let is_unusual = !options.may_fail && self.after >= MIN_TIMEOUTS + self.before;
         self.has_answer && (is_unusual || self.after >= MIN_SILENT_REQUESTS)

@@ -30,31 +30,31 @@ pub enum Outcome {
     Succeeded,
 }
 
-/// Who was asked for what.
+/// The key by which operations are counted: their function, the node that was asked, its version, and the phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Asked {
     /// The function.
     pub f: SmolStr,
     /// The node, if one was asked and is known.
     pub node: Option<SmolStr>,
-    /// The version of the node. Histories do not tell, so there it is 0.
+    /// The version of the node. It is 0 for operations from a history, which does not record versions.
     pub version: usize,
     /// Whether the operation is of the final phase.
     pub is_final: bool,
 }
 
-/// The outcomes of some operations. Single ones are given by their indices.
+/// A summary of the outcomes of a group of operations. Individual operations are given by their indices.
 #[derive(Clone, Debug, Default)]
 pub struct Outcomes {
     /// The number of operations.
     pub count: usize,
-    /// The number of those that have not happened.
+    /// The number of operations that definitely had no effect.
     pub failed: usize,
-    /// The number of those that got no reply, or an error that is not about the state.
+    /// The number of operations that got no reply, or an error that is not about the state.
     pub unserved: usize,
     /// The best outcome.
     pub best: Outcome,
-    /// An error with that outcome.
+    /// The error of an operation with the best outcome.
     pub error: Option<Value>,
     /// The first operation.
     pub example: usize,
@@ -69,7 +69,7 @@ pub struct Tally(BTreeMap<Asked, Counted>);
 #[derive(Clone, Debug, Default)]
 struct Counted {
     operations: Outcomes,
-    /// The requests that they have sent, by type.
+    /// The requests that these operations have sent, by type.
     requests: BTreeMap<SmolStr, Outcomes>,
 }
 
@@ -204,12 +204,12 @@ impl Outcomes {
         self.best != Outcome::NoReply
     }
 
-    /// Whether any succeeded, or was refused for the state.
+    /// Whether any operation succeeded, or got an error about the state, such as a failed precondition.
     pub fn is_served(&self) -> bool {
         self.best >= Outcome::Refused
     }
 
-    /// Returns the error of the best outcome, for people.
+    /// Formats the error of the best outcome for a message to the user.
     pub fn describe_error(&self) -> String {
         let error = self.error.as_ref().filter(|_| self.best != Outcome::NoReply);
         error.map_or("no reply".to_owned(), Value::to_string)

@@ -44,14 +44,14 @@ impl Value {
     }
 }
 
-/// What becomes of a key that an object has twice.
+/// How a repeated key in an object is handled.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Repeated {
     LastCounts,
     Refused,
 }
 
-/// Only for `serde_json`, as other formats have no raw text.
+/// Deserializes a value from its raw JSON text. This works only with `serde_json`, as other formats provide no raw text.
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         RawText::<String>::deserialize(deserializer)?.0.parse().map_err(D::Error::custom)

@@ -86,7 +86,7 @@ impl Value {
     /// Returns a whole amount, however a database has typed it: `5`, `5.0`, or the decimal `5M` of EDN.
     #[cfg(feature = "edn")]
     pub(crate) fn as_amount(&self) -> Option<i64> {
-        /// From here on, a float may have been rounded.
+        /// 2^53, the magnitude from which on a float may be a rounded integer.
         const INEXACT: f64 = 9_007_199_254_740_992.0;
 
         match self {
@@ -115,7 +115,7 @@ impl Value {
     }
 }
 
-/// As JSON, in one line.
+/// Formats the value as JSON, in one line.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&serde_json::to_string(self).map_err(|_| fmt::Error)?)

@@ -8,7 +8,7 @@ use std::{
 use super::Value;
 
 impl Value {
-    /// The place of its type in the order.
+    /// Returns the rank of the value's type, by which values of different types are ordered.
     fn rank(&self) -> u8 {
         match self {
             Self::Null => 0,
@@ -34,7 +34,7 @@ impl Value {
     }
 }
 
-/// Both zeros are equal, so they have to be hashed and ordered as one.
+/// Replaces `-0.0` by `0.0`. The two are equal, so they have to be hashed and ordered alike.
 fn without_negative_zero(float: f64) -> f64 {
     if float == 0.0 { 0.0 } else { float }
 }

@@ -7,7 +7,8 @@ use serde::{
     de::{Error as _, MapAccess, Unexpected, Visitor},
 };
 
-/// The name for which `serde_json` hands over the text of a value. Its own `RawValue` refuses an object with this first key.
+/// The special struct name for which `serde_json` hands over the raw text of a value. Its own `RawValue` is not used, because it
+/// refuses an object that has this name as its first key.
 const RAW_VALUE: &str = "$serde_json::private::RawValue";
 
 /// The text of one valid JSON value, as a `&str` or a `String`.

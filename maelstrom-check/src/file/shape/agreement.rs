@@ -22,7 +22,7 @@ use crate::{
 const OF_ALL_WRITES: &str = "; reads of versions, or of all writes as in Jepsen's causal-reverse, comments and dirty-reads \
                              tests, are not checked";
 
-/// An entry that shows such a sign.
+/// An entry which suggests that the history comes from a different test, with what was found and what was expected.
 pub(super) struct Disagreement {
     pub(super) index: usize,
     found: String,
@@ -45,7 +45,7 @@ impl Disagreement {
 }
 
 impl Shape {
-    /// Returns the first sign in a history whose operations all have this shape.
+    /// Returns the first sign that a history comes from a different test, although all its operations have this shape.
     pub(super) fn disagreement(self, history: &History, setup: &Setup) -> Option<Disagreement> {
         let of_results = || self.other_results(history, setup);
 
@@ -60,7 +60,7 @@ impl Shape {
         }
     }
 
-    /// Finds that every read has a collection where only single values are written, or the reverse.
+    /// Detects a history in which every read returns a collection although only single values are written, or the reverse.
     fn other_results(self, history: &History, setup: &Setup) -> Option<Disagreement> {
         if self.object == Object::Counter {
             return self.no_sums(history);
@@ -114,7 +114,7 @@ impl Shape {
         Some(Disagreement::of_result(&history.entry(first), &(expected + hint)))
     }
 
-    /// Finds that all reads of a counter are nil.
+    /// Detects a history in which all reads of a counter return nil.
     fn no_sums(self, history: &History) -> Option<Disagreement> {
         let entries = history.outline().client_operations().map(|(_, entry)| entry);
         let mut reads = entries.filter(|entry| entry.kind == Kind::Ok && entry.f == "read").peekable();
@@ -154,7 +154,8 @@ impl Shape {
     }
 }
 
-/// Finds that a field of its own names different objects. Taking them for one would give a wrong verdict.
+/// Detects a history whose operations name different objects in an extra field, such as `key`. Treating these as one object would
+/// give a wrong verdict.
 fn named_objects(history: &History) -> Option<Disagreement> {
     const NAMES: [&str; 10] =
         ["key", "k", "register", "lock", "object", "variable", "path", "set", "counter", "queue"];
@@ -175,7 +176,7 @@ fn named_objects(history: &History) -> Option<Disagreement> {
     })
 }
 
-/// Finds that transactions read values, although none writes any.
+/// Detects a history in which transactions read values, although none writes any.
 fn no_writes(history: &History) -> Option<Disagreement> {
     if invocations(history).any(|(_, invocation)| steps(&invocation.value).any(|(name, ..)| name == "w")) {
         return None;
@@ -186,8 +187,8 @@ fn no_writes(history: &History) -> Option<Disagreement> {
     Some(Disagreement::of_result(read, "nil for each key, as the history has no writes; are they left out?"))
 }
 
-/// Finds that the registers of transactions seem to start with a value: none is read as nil, but some as the same value that
-/// nobody wrote, and only before they were surely written.
+/// Detects a history of transactions whose registers seem to have an initial value other than nil: no read returns nil, but some
+/// return the same value that nobody wrote, and only before the register was certainly written.
 fn other_first_value(history: &History) -> Option<Disagreement> {
     let successes = || {
         let completed = history.invocations().filter_map(|(it, completion)| Some((it, completion?)));

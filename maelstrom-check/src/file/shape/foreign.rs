@@ -9,18 +9,18 @@ use crate::{
     history::{History, Kind},
 };
 
-/// An operation, as far as it tells its test.
+/// The parts of an operation by which the test that produced it is recognised.
 struct Call<'h> {
     f: &'h str,
     arguments: &'h Value,
-    /// Of a success.
+    /// The value of the completion, if the operation succeeded.
     result: Option<&'h Value>,
 }
 
 /// Whether an operation is typical of a test.
 type Sign = fn(&Call<'_>) -> bool;
 
-/// The tests, as an error names them.
+/// The unsupported tests, each with its name in error messages and a predicate that recognises its operations.
 const TESTS: &[(&str, Sign)] = &[
     ("Jepsen's causal test", |call| call.f == "read-init"),
     ("Jepsen's adya test for G2", |call| {
@@ -45,7 +45,7 @@ const TESTS: &[(&str, Sign)] = &[
     ("a test of semaphores, or of locks with owners or fencing tokens", is_of_other_lock),
 ];
 
-/// Returns the name of a test that has an operation of this history.
+/// Returns the name of an unsupported test of which some operation in this history is typical.
 pub(super) fn test_of(history: &History) -> Option<&'static str> {
     let entries = history.outline().operations();
     let calls = || {
@@ -82,13 +82,13 @@ fn is_transaction_on_logs(call: &Call<'_>) -> bool {
     (call.f == "txn" || has_several) && has_step(call, &["send", "poll"])
 }
 
-/// `[[:read :x nil] [:write :y 1]]` as in Knossos, or `[key [[:r 0 nil]]]`.
+/// Whether a call is a transaction on several registers: `[[:read :x nil] [:write :y 1]]` as in Knossos, or `[key [[:r 0 nil]]]`.
 fn is_of_multi_register(call: &Call<'_>) -> bool {
     steps(call.arguments).any(|(name, ..)| matches!(name, "read" | "write"))
         || keyed(call.arguments).is_some_and(is_transaction)
 }
 
-/// `[nil value]` becomes `[version value]`.
+/// Whether a call is on a register with versions: it is invoked with `[nil value]`, and completes with `[version value]`.
 fn has_version(call: &Call<'_>) -> bool {
     let gets_version = |arguments: &Value, result: &Value| {
         matches!((pair(arguments), pair(result)), (Some((Value::Null, _)), Some((Value::Integer(_), _))))
@@ -96,7 +96,7 @@ fn has_version(call: &Call<'_>) -> bool {
     matches!(call.f, "read" | "write" | "cas") && holds(call, gets_version)
 }
 
-/// The system chooses the next value, and returns it.
+/// Whether a call is from a monotonic test, in which the system chooses the next value and returns it.
 fn is_monotonic(call: &Call<'_>) -> bool {
     match call.f {
         "add" => holds(call, |arguments, result| arguments.is_null() && !result.is_null()),
@@ -105,7 +105,7 @@ fn is_monotonic(call: &Call<'_>) -> bool {
     }
 }
 
-/// A read of `key` returns `[key [subkey …]]`.
+/// Whether a call is from a sequential test, in which a read of `key` returns `[key [subkey …]]`.
 fn is_sequential(call: &Call<'_>) -> bool {
     let read = call.result.and_then(pair).filter(|_| call.f == "read" && !call.arguments.is_null());
     read.is_some_and(|(key, subkeys)| key == call.arguments && subkeys.as_list().is_some())

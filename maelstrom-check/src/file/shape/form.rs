@@ -2,11 +2,11 @@
 
 use crate::Value;
 
-/// A set of values, and how an error shows it.
+/// A predicate on the values of operations, with the text that describes the accepted values in an error.
 #[derive(Clone, Copy)]
 pub(super) struct Form {
     pub(super) text: &'static str,
-    /// What the text leaves out, for the end of a sentence.
+    /// A further condition that `text` does not show, to be appended to the error message.
     pub(super) note: &'static str,
     pub(super) fits: fn(&Value) -> bool,
 }
@@ -24,11 +24,12 @@ impl Form {
 pub(super) const ANY: Form = Form::new("value", |_| true);
 pub(super) const NIL: Form = Form::new("nil", Value::is_null);
 
-/// Programs in languages without nil give a read an empty value.
+/// Accepts nil or an empty list, which programs in languages without nil give as the argument of a read.
 pub(super) const BLANK: Form =
     Form::new("nil", |value| value.as_list().map_or(value.is_null(), <[_]>::is_empty));
 
-/// What the read of a register is invoked with. Any other number may be what it looks for.
+/// Accepts the placeholder with which the read of a register is invoked. Integers other than 0 and -1 are rejected, since they
+/// may be a value that the read looks for.
 pub(super) const PLACEHOLDER: Form = Form::new("nil", |value| match value {
     Value::Integer(_) => matches!(value.as_i64(), Some(0 | -1)),
     value => (BLANK.fits)(value) || !is_collection(value),
@@ -37,7 +38,7 @@ pub(super) const PLACEHOLDER: Form = Form::new("nil", |value| match value {
 pub(super) const VALUE: Form = Form::new("value", |value| !is_transaction(value));
 pub(super) const CHANGE: Form = Form::new("[from to]", |value| pair(value).is_some());
 
-/// The value of a register without a key. A pair looks like a key with a value.
+/// Accepts the value of a register without a key. Pairs are rejected, since they look like a key with a value.
 pub(super) const LONE_VALUE: Form =
     Form::new("value", |value| pair(value).is_none() && !is_transaction(value))
         .noting(", where the value is neither a pair nor a transaction");
@@ -45,7 +46,8 @@ pub(super) const LONE_CHANGE: Form =
     Form::new("[from to]", |value| pair(value).is_some_and(|(_, to)| pair(to).is_none()))
         .noting(", where values are not pairs");
 
-/// What a lock may answer. A number or a map may be a fencing token, and `false` a refusal.
+/// Accepts the results that mean that a lock was acquired. A number or a map may be a fencing token, and `false` a refusal, so
+/// these are rejected.
 pub(super) const GRANTED: Form =
     Form::new("nil", |value| matches!(value, Value::Null | Value::Bool(true) | Value::String(_)));
 
@@ -108,7 +110,7 @@ pub(super) fn is_transaction(value: &Value) -> bool {
         && has_only(value, |name, _| matches!(name, "r" | "w" | "append" | "read" | "write"))
 }
 
-/// Whether a value has others in it. The sets and records of EDN have become their texts.
+/// Whether a value is a collection. This includes the strings to which the sets and records of EDN were converted.
 pub(super) fn is_collection(value: &Value) -> bool {
     match value {
         Value::List(_) | Value::Object(_) => true,

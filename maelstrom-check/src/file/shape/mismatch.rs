@@ -10,7 +10,7 @@ use crate::{
     history::{History, Kind, Operation},
 };
 
-/// An entry that does not have a shape.
+/// An entry that does not match a shape, and the reason.
 #[derive(Clone, Copy)]
 pub(super) struct Mismatch {
     pub(super) position: usize,
@@ -89,7 +89,7 @@ impl Shape {
         if self.has_keys { pair(value).map(|(_, value)| value) } else { Some(value) }
     }
 
-    /// Says what a mismatch is, and what was expected. `place` says where an entry is in the file.
+    /// Describes a mismatch, and what was expected instead. `place` formats the location of an entry in the file.
     pub(super) fn describe(
         self,
         mismatch: Mismatch,
@@ -127,7 +127,7 @@ impl Shape {
         }
     }
 
-    /// `the workload g-set with keys`.
+    /// Names the workload and this variant of it: `the workload g-set with keys`.
     fn title(self, workload: &str) -> String {
         let variant = match (self.object, self.has_keys) {
             (Object::Lock, false) => " with one lock",

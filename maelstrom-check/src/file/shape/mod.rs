@@ -31,12 +31,13 @@ use crate::{
     registry::Workload,
 };
 
-/// How a file was understood.
+/// The interpretation of a file: its workload, the shape of its operations, and the assumptions that were made.
 pub(super) struct Reading {
     pub(super) workload: &'static Workload,
     pub(super) shape: Shape,
     pub(super) assumptions: Vec<String>,
-    /// Why the history is refused unless it is invalid: some results were set aside.
+    /// The error for results that did not match the shape and were set aside. It is reported unless the history is invalid
+    /// without them.
     pub(super) odd_result: Option<CheckError>,
     /// The options with which to check the history.
     pub(super) options: Options,
@@ -77,7 +78,8 @@ impl HistoryFile {
         Ok(reading)
     }
 
-    /// Gives a history without a shape the nearest one. Fails if more than a few results are in the way, or it is of another test.
+    /// Picks the nearest shape for a history that matches none, and gives the operations whose results don't match it an unknown
+    /// outcome. Fails if more than a few results don't match, or if the history is from another test.
     fn set_aside_odd_results(&mut self, reading: &mut Reading) -> Result<(), CheckError> {
         let name = reading.workload.name();
         let shape = self.nearest_shape(name);
@@ -112,7 +114,7 @@ impl HistoryFile {
             .any(|shape| invocations(&self.history).any(|(_, invocation)| shape.is_write(invocation)))
     }
 
-    /// Returns how near the history is to the nearest shape of a workload.
+    /// Returns a score for how well the history matches the best-matching shape of a workload.
     pub(super) fn nearness(&self, workload: &str) -> usize {
         Shape::all_of(workload).into_iter().map(|shape| self.nearness_to(shape)).max().unwrap_or(0)
     }
@@ -128,7 +130,8 @@ impl HistoryFile {
         shapes.into_iter().find(|shape| shape.mismatches(&self.history).next().is_none())
     }
 
-    /// Counts a point for each function of a shape that the history calls, and one for each value that fits then.
+    /// Returns a score for how well the history matches a shape. Each operation gets a point for a known function, a second if
+    /// its arguments match, and a third if its result does too.
     fn nearness_to(&self, shape: Shape) -> usize {
         let points = invocations(&self.history).map(|(position, invocation)| {
             match shape.mismatch(&self.history, position) {
@@ -146,8 +149,8 @@ impl HistoryFile {
         nearest.expect("each workload has a shape")
     }
 
-    /// Returns the error for a history without a shape: the first entry that lacks the nearest one, as the rarer form is the
-    /// likely mistake.
+    /// Returns the error for a history that matches no shape. It names the first entry that does not match the nearest `shape`,
+    /// as the rarer form is the likely mistake.
     fn refusal(&self, workload: &str, shape: Shape) -> CheckError {
         let mismatch = shape.mismatches(&self.history).next().expect("the history has no shape");
 

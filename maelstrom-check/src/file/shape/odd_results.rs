@@ -15,14 +15,15 @@ use crate::{
     history::{History, Kind},
 };
 
-/// The completions that are not understood, by their positions.
+/// The positions of the completions whose results do not match the history's shape.
 pub(super) struct OddResults {
     shape: Shape,
     positions: BTreeSet<usize>,
 }
 
 impl OddResults {
-    /// Returns `None` if they are not the exception, or if it is not even known what an operation was meant to do.
+    /// Finds the results that do not match the shape. Returns `None` if they are more than half of all successes, or if a
+    /// mismatch leaves open what an operation was meant to do.
     pub(super) fn find(shape: Shape, history: &History) -> Option<Self> {
         let positions =
             shape.mismatches(history).map(|it| is_only_result(shape, history, it).then_some(it.position));
@@ -47,7 +48,8 @@ impl OddResults {
         Some(Self { shape, positions })
     }
 
-    /// Whether one of them may have had what the other reads lack.
+    /// Whether one of the mismatching results may have contained values that the other reads lack: it is a poll, or the last read
+    /// of its key.
     pub(super) fn may_have_missing_values(&self, history: &History) -> bool {
         let mut last_reads = BTreeMap::new();
 

@@ -10,7 +10,7 @@ pub(in crate::file) struct Shape {
     pub(in crate::file) object: Object,
     /// Whether each value is `[key value]`, and each key is an object of its own, as with Jepsen's `independent`.
     pub(in crate::file) has_keys: bool,
-    /// The first one changes the object.
+    /// The functions that operations may call. The first is the one that changes the object.
     pub(super) functions: &'static [Function],
 }
 
@@ -26,7 +26,8 @@ pub(in crate::file) enum Object {
     Generator,
     Echo,
     Logs,
-    /// Jepsen's tests name transactions freely, so this has any function. So has the next.
+    /// Lists that are accessed by transactions. This and `RegisterStore` accept any function name, since Jepsen's tests name
+    /// transactions freely.
     ListStore,
     RegisterStore,
 }
@@ -46,10 +47,10 @@ pub(super) struct Function {
 /// The value of a successful completion.
 #[derive(Clone, Copy)]
 pub(super) enum Success {
-    /// The arguments, or nil.
+    /// The completion repeats the arguments, or has nil.
     Repeats,
     Returns(Form),
-    /// Anything, as it says nothing about the object.
+    /// The value is ignored, as it says nothing about the object.
     Unread,
 }
 
@@ -95,7 +96,7 @@ const QUEUE: &[Function] = &[
 const GENERATOR: &[Function] = &[Function::new("generate", form::BLANK, Returns(form::ANY))];
 const ECHO: &[Function] = &[Function::new("echo", form::ANY, Returns(form::REPLY))];
 
-/// Jepsen's test also has `txn` and `subscribe`, under which other anomalies are allowed.
+/// The functions of `kafka`. Jepsen's test also has `txn` and `subscribe`, which are left out because they allow other anomalies.
 const LOGS: &[Function] = &[
     Function::new("send", form::SEND, Returns(form::SENT)),
     Function::new("poll", form::POLL, Returns(form::POLLED)),
@@ -150,7 +151,8 @@ impl Shape {
         self.function(&invocation.f).is_some_and(|it| it.name == self.functions[0].name || it.name == "cas")
     }
 
-    /// Whether a function has this very name.
+    /// Whether `f` is the name or a synonym of one of the shape's functions. Unlike `function`, this does not accept any name for
+    /// a transaction.
     pub(super) fn knows(self, f: &str) -> bool {
         self.functions.iter().any(|function| function.is_named(f))
     }
@@ -174,7 +176,8 @@ impl Function {
         Self { synonyms, ..self }
     }
 
-    /// A step of a counter, which is an `add`. That name itself belongs to the function before it.
+    /// Creates a function that increments or decrements a counter, and is translated to `add`. The name `add` itself matches an
+    /// earlier function of the shape.
     const fn step(synonyms: &'static [&'static str], to_delta: fn(&Value) -> Value) -> Self {
         Self { translate: Some(to_delta), ..Self::new("add", form::STEP, Repeats).or(synonyms) }
     }

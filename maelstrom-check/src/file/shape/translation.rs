@@ -71,7 +71,8 @@ impl Shape {
         }
     }
 
-    /// Gives a completion the value of its invocation, unless it has a result. In its place programs write nil, or an error.
+    /// Copies the value of an invocation to its completion, unless that has a result. Programs record nil or an error there
+    /// instead.
     fn complete(self, invoked: usize, invocation: &Operation, completion: &mut Operation) {
         let Some(function) = self.function(&invocation.f) else { return };
         let is_unfit =

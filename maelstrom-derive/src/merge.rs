@@ -366,7 +366,7 @@ fn mentions_parameter(tokens: TokenStream, generics: &Generics) -> bool {
     })
 }
 
-/// Adds what `Merge` requires of a generic struct itself.
+/// Returns the struct's generics, plus the bounds that `Merge` requires of a generic struct itself: `Default + 'static`.
 fn merging_generics(Model { name, generics, .. }: &Model) -> Generics {
     let (_, arguments, _) = generics.split_for_impl();
     let mut merging = generics.clone();

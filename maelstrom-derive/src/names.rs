@@ -47,7 +47,7 @@ pub(crate) fn ident(name: &str, span: Span) -> Ident {
     }
 }
 
-/// Returns the candidate that is most similar to a misspelt word, if one is.
+/// Returns the candidate that is most similar to a misspelt word, if any is similar enough.
 pub(crate) fn similar<'c>(word: &str, candidates: &[&'c str]) -> Option<&'c str> {
     let word = word.to_lowercase();
     candidates

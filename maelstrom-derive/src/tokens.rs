@@ -11,7 +11,7 @@ pub(crate) fn is_word(token: &TokenTree, expected: &str) -> bool {
     matches!(token, TokenTree::Ident(word) if word == expected)
 }
 
-/// Returns a group with the brackets and the position of another, and with these tokens.
+/// Returns a copy of `group`, with the same brackets and span, that contains `tokens` instead.
 pub(crate) fn with_tokens(group: &Group, tokens: TokenStream) -> TokenTree {
     let mut changed = Group::new(group.delimiter(), tokens);
     changed.set_span(group.span());

@@ -13,7 +13,7 @@ pub(crate) const MESSAGE: &str = "m";
 /// An elided lifetime.
 pub(crate) const ELIDED: &str = "_";
 
-/// A type of a signature, as it is written in a generated item.
+/// A type from a method's signature, rewritten for use in a generated item.
 pub(crate) struct Translated {
     pub(crate) tokens: TokenStream,
     /// Whether the type contains the substituted lifetime.

@@ -27,7 +27,8 @@ struct Conditional {
     attrs: Vec<Attribute>,
 }
 
-/// Returns the two blocks for the first condition that matters to the macro, or `None` if there is none. `path` and `options` are the macro's.
+/// Splits the block at the first `cfg` condition that matters to the macro: returns one copy for when it holds, and one for when
+/// it does not. Returns `None` if there is no such condition. `path` and `options` are those of the macro's attribute.
 pub(crate) fn split(block: &Impl, path: &TokenStream, options: &TokenStream) -> Option<TokenStream> {
     let condition = first_condition(block)
         .or_else(|| of_repeated_hook(block))
@@ -41,7 +42,7 @@ pub(crate) fn split(block: &Impl, path: &TokenStream, options: &TokenStream) -> 
     Some(quote!(#[cfg(#condition)] #met #[cfg(not(#condition))] #unmet))
 }
 
-/// Returns a `cfg` of a method whose annotation a node can have only once, if the block has that annotation again.
+/// Returns the `cfg` condition of a hook, such as `#[init]`, that a node may have only once but that the block has several times.
 fn of_repeated_hook(block: &Impl) -> Option<TokenStream> {
     SINGLE_HOOKS.into_iter().find_map(|hook| {
         let methods: Vec<&Method> = block.methods().filter(|method| hook_of(method) == Some(hook)).collect();

@@ -10,7 +10,7 @@ use crate::{
     model::{Field, Message, OPTIONAL_FIELD, Passing},
 };
 
-/// Generates the call of `PayloadSerializer` that adds a field. A variable of the field's name refers to it.
+/// Generates the call of `PayloadSerializer` that serializes a field. It expects the value in a variable with the field's name.
 pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: &Path) -> TokenStream {
     let Field { ident, wire, ty, passing, options, .. } = field;
     let Names { serializer, written, .. } = names;
@@ -44,7 +44,7 @@ pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: 
     }
 }
 
-/// Generates the value of a field in its variant.
+/// Generates the expression that deserializes a field, as its variant of the payload enum stores it.
 pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate: &Path) -> TokenStream {
     let Field { wire, passing, options, .. } = field;
     let incoming = &names.incoming;

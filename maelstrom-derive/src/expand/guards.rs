@@ -99,7 +99,7 @@ pub(super) fn unfinished(block: &Impl) -> Option<TokenStream> {
     })
 }
 
-/// Generates the argument for `&Context`, which does not compile if that path leads to another type.
+/// Generates the argument for a `&Context` parameter, with a compile-time check that `path` names this library's `Context`.
 pub(super) fn checked_context(ctx: &TokenStream, path: &Path, model: &Model) -> TokenStream {
     let krate = &model.krate;
     let ty = quote_spanned!(path.span()=> _);

@@ -116,7 +116,8 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     }
 }
 
-/// Generates the match arm for the names of the protocol's methods that this one implements.
+/// Generates a match arm from the name of a protocol's method to the `Signature` of its implementation. The arm of a fallback
+/// matches any name.
 fn signature_arm(method: &Implemented, model: &Model) -> TokenStream {
     let Callee { method: name, cfg, .. } = &method.callee;
     let name = name.unraw().to_string();

@@ -273,7 +273,8 @@ fn unused_name(name: &str, block: &TokenStream) -> Ident {
     name
 }
 
-/// Returns the attributes of generated items, which are public whatever the visibility of the node.
+/// Returns the `allow` attributes for generated items. These items are public whatever the visibility of the node, which would
+/// trigger lints.
 fn allow_lints(model: &Model) -> TokenStream {
     let relaxed = relaxed_lints(model);
     quote! {
@@ -416,7 +417,7 @@ fn try_call(
     quote!(#call #question_mark)
 }
 
-/// Returns tokens as if the user had written them at this position.
+/// Returns the tokens with the given span, as if the user had written them there.
 fn relocated(tokens: impl ToTokens, span: Span) -> TokenStream {
     let locate = |mut token: TokenTree| {
         // `$crate` resolves according to its span, so it has to keep it.

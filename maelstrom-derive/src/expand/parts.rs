@@ -75,7 +75,7 @@ pub(super) fn item(part: &Part, model: &Model, names: &Names, item: &str) -> Tok
     }
 }
 
-/// Generates the path of the type by which another block of handlers is found.
+/// Generates the path of the marker type that identifies a module's block of handlers in its `Handlers` impl.
 pub(super) fn block_ty(part: &Part, model: &Model, names: &Names) -> TokenStream {
     let (module, name) = (&part.ty, at_type(part, model, &names.handlers));
     quote!(#module::#name)
@@ -100,7 +100,7 @@ fn local_event(part: &Part, model: &Model) -> Ident {
     Ident::new("__event", type_span(part, model))
 }
 
-/// Generates the call of the function for a part. `node` is a reference to the node.
+/// Generates the call of a part's accessor. `node` is a reference to the node.
 fn access(part: &Part, model: &Model, node: &impl ToTokens) -> TokenStream {
     let accessor = accessor(part, model);
     at_type(part, model, quote!(Self::#accessor(#node)))

@@ -98,7 +98,8 @@ impl Variant<'_> {
     }
 }
 
-/// Generates what follows the name of a variant in a pattern or an expression. `flat` is the value that has its fields.
+/// Generates the field list that follows a variant's name in a pattern or an expression. `flat` is the variable for the flattened
+/// value, if the message has one.
 pub(super) fn contents(message: &Message, flat: &Ident) -> TokenStream {
     let idents = message.fields.iter().map(|field| &field.ident);
     match message.flat {
@@ -124,7 +125,7 @@ fn borrows(model: &Model) -> bool {
     model.handlers.iter().flat_map(Handler::messages).any(Message::borrows)
 }
 
-/// Returns the node's generics, with that lifetime if the enum has it.
+/// Returns the generics of the payload enum: those of the node, plus the message's lifetime if the enum borrows from it.
 pub(super) fn generics(model: &Model) -> Generics {
     let mut generics = model.generics.clone();
 

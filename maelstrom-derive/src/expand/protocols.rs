@@ -7,7 +7,8 @@ use syn::{Generics, spanned::Spanned};
 use super::{Names, allow_lints, client, declared, doc, relocated};
 use crate::model::{ListedProtocol, Model};
 
-/// Generates what lets an implementation of each protocol compile.
+/// Generates a `Lists` impl for each protocol that the node lists, without which an implementation of the protocol does not
+/// compile.
 pub(super) fn listed(model: &Model) -> TokenStream {
     let Model { krate, self_ty, .. } = model;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
@@ -62,7 +63,7 @@ pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = Toke
     })
 }
 
-/// Generates what gives the client the methods of each protocol. `generics` are those of the client.
+/// Generates the impls that give the node's client the methods of each protocol. `generics` are those of the client.
 pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
     let (krate, Names { client, recipients, .. }) = (&model.krate, names);
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
@@ -81,7 +82,8 @@ pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) ->
     impls.collect()
 }
 
-/// The trait of a client of a node that lists a protocol. A shorter alias would replace this name in rustc's errors.
+/// Returns the path of the trait that a node's client implements for each protocol that the node lists. The long name is advice
+/// in rustc's errors, where a shorter alias would replace it.
 pub(super) fn client_of(Model { krate, .. }: &Model) -> TokenStream {
     quote!(#krate::__private::protocol::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node)
 }

@@ -48,7 +48,7 @@ pub(super) fn send(
     }
 }
 
-/// Generates the value within `returned`, with an early return if that is an error.
+/// Generates the expression that unwraps a handler's return value, and returns early if that is an error.
 fn success(returned: &TokenStream, handler: &Handler, model: &Model) -> TokenStream {
     let result = match &handler.outcome {
         Outcome::Value | Outcome::Checked(_) => return returned.clone(),

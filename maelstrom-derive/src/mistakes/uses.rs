@@ -26,7 +26,8 @@ pub(super) struct Replacement {
     pub(super) further_tokens: usize,
 }
 
-/// An expression that begins with an error has no type, so rustc adds no advice of its own.
+/// Replaces the variable by a compile error. An expression that begins with an error has no type, so rustc adds no advice of its
+/// own.
 impl From<syn::Error> for Replacement {
     fn from(error: syn::Error) -> Self {
         let error = error.to_compile_error();
@@ -77,7 +78,7 @@ fn within(
         .then(|| with_tokens(group, replaced.into_iter().chain(tokens[copied..].iter().cloned()).collect()))
 }
 
-/// Returns the position from which the name may mean another variable.
+/// Returns the index of the first token from which on the name may be shadowed by another variable.
 fn end_of_scope(tokens: &[TokenTree], name: &Ident) -> usize {
     let has_arms = tokens.windows(2).any(|pair| is_punct(&pair[0], '=') && is_punct(&pair[1], '>'));
     let mut is_in_pattern = has_arms;

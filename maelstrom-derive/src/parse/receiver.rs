@@ -11,7 +11,7 @@ use crate::{
     types,
 };
 
-/// For these annotations, `async` is reported as an error.
+/// The annotations whose methods must not be `async`.
 const NEVER_ASYNC: [&str; 4] = ["fallback", STATUS, LOADED, INVARIANT];
 
 /// The advice in error messages for an `async` handler that uses `self`.

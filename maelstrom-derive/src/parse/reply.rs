@@ -26,7 +26,7 @@ impl MethodParser<'_> {
         }
     }
 
-    /// Returns the fields of the reply, or the value that has them.
+    /// Returns the named fields of the reply, or else the type of the returned value whose fields are flattened into it.
     pub(super) fn reply_fields(
         &self,
         returned: Option<&Type>,

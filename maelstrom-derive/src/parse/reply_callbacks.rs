@@ -80,7 +80,8 @@ fn ends_in_field_of_self(tokens: &[TokenTree]) -> bool {
     }
 }
 
-/// Returns the argument of `on_reply` with the type of the node, if it is a callback that lacks it.
+/// Adds `: &mut Self` to the first parameter of the closure that is passed to `on_reply`. Returns `None` if the argument is not
+/// such a closure, or if that parameter already has a type.
 fn callback(argument: &TokenTree, owns_self: bool) -> Option<TokenTree> {
     let TokenTree::Group(group) = argument else { return None };
     let tokens: Vec<TokenTree> = group.stream().into_iter().collect();

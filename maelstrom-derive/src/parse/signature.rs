@@ -27,7 +27,7 @@ pub(super) struct Parameter<'m> {
 }
 
 impl Parameter<'_> {
-    /// Returns the name, from which that of the field is made.
+    /// Returns the parameter's name, from which the field's name is derived. Reports an error if the parameter is a pattern.
     pub(super) fn name(&self, errors: &mut Errors) -> Option<&Ident> {
         match self.pat {
             Pat::Ident(pat) if pat.by_ref.is_none() && pat.subpat.is_none() => Some(&pat.ident),
@@ -127,8 +127,8 @@ impl<'m> MethodParser<'m> {
         (args, parameters)
     }
 
-    /// Returns whether a type can be that of a parameter outside of the method: it contains neither `impl` nor type
-    /// parameters of the method.
+    /// Returns whether a parameter's type can be repeated outside of its method: it is sized, and contains neither `impl` nor
+    /// type parameters of the method.
     pub(super) fn is_known(&self, ty: &Type) -> bool {
         let generics = &self.method.sig.generics;
         let is_unknown =

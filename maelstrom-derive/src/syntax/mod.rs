@@ -169,7 +169,8 @@ fn has_fn(item: &TokenStream) -> bool {
     before_punctuation.any(|token| matches!(token, TokenTree::Ident(word) if word == "fn"))
 }
 
-/// Returns whether a token may stand where `fn` is still missing, as in `pub(crate) async {}`. A constant or a macro call has punctuation.
+/// Returns whether a token is a word or a bracketed group. A method whose `fn` is still missing, such as `pub(crate) async {}`,
+/// has only such tokens, whereas a constant or a macro call has punctuation.
 fn is_word_or_brackets(token: &TokenTree) -> bool {
     match token {
         TokenTree::Group(group) => group.delimiter() != Delimiter::None,
@@ -203,8 +204,8 @@ impl Parse for Method {
     }
 }
 
-/// Parses the tokens of a constant, a macro call or an unfinished method: up to a semicolon, to braces that are not a value,
-/// or to the next item. So the other handlers keep their completion.
+/// Parses the tokens of a constant, a macro call or an unfinished method: up to a semicolon, to braces that are not a value, or
+/// to the next item. Stopping there keeps an editor's completion working in the other handlers.
 fn other_item(input: ParseStream<'_>) -> Result<TokenStream> {
     let (mut tokens, mut has_value) = (TokenStream::new(), false);
 

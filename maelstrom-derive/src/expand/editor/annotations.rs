@@ -12,7 +12,7 @@ use crate::{
     model::Block,
 };
 
-/// Generates the references for the options of a block's attribute, and for the annotations within the block.
+/// Generates code that lets an editor resolve the options of a block's attribute, and the annotations within the block.
 pub(in crate::expand) fn expand(
     kind: Block,
     krate: &Path,
@@ -68,7 +68,8 @@ fn block_options(kind: Block, root: &TokenStream, arguments: &TokenStream) -> To
     tokens
 }
 
-/// Generates the references for the brackets of an attribute. `module` has the annotations that may stand there.
+/// Generates code that lets an editor resolve one attribute and its options. `module` documents the annotations that are allowed
+/// at that position.
 fn attribute(module: &TokenStream, brackets: &Group) -> TokenStream {
     let attr = Attribute::parse_outer.parse2(quote!(# #brackets)).ok().and_then(|mut attrs| attrs.pop());
     let Some((attr, name)) = attr.as_ref().and_then(|attr| Some((attr, annotation::exact_name(attr)?)))
@@ -92,7 +93,8 @@ fn attribute(module: &TokenStream, brackets: &Group) -> TokenStream {
     tokens
 }
 
-/// Repeats an attribute that may become an annotation, where an editor offers the annotations beside Rust's own attributes.
+/// Repeats an attribute that may be an unfinished annotation, in a scope where an editor's completion offers the annotations
+/// beside Rust's own attributes.
 fn unknown_attribute(module: &TokenStream, brackets: &Group) -> TokenStream {
     let word = match &brackets.stream().into_iter().collect::<Vec<_>>()[..] {
         [] => quote!(_unnamed),

@@ -68,12 +68,14 @@ fn implemented(item: &Item, protocol: &Path, model: &Model) -> Option<TokenStrea
     })
 }
 
-/// Generates a method whose name is being typed. An editor replaces the user's tokens only if the method has no other position.
+/// Generates a method whose name is still being typed, entirely with the span of that name. An editor's completion replaces the
+/// user's tokens only if the method has no other span.
 fn replaceable(keywords: &TokenStream, name: &Ident) -> TokenStream {
     quote_spanned!(name.span()=> #[cfg(any())] #keywords #name() {})
 }
 
-/// Generates a reference to each event's variant, in the spelling of its method. An editor follows no token with another spelling.
+/// Generates code that lets an editor navigate from each event's method to its variant. The variant is imported under the
+/// method's name, because an editor follows only tokens with the same spelling.
 pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
     let event = &names.public_event;
 
@@ -105,7 +107,8 @@ pub(in crate::expand) fn events(model: &Model, names: &Names) -> TokenStream {
     quote!(const _: () = { use self::#separate as #event; { use super::*; #references } };)
 }
 
-/// Generates a reference for each name in an option that the macro resolves itself, and so does not repeat.
+/// Generates code that lets an editor resolve the names in options, such as `on_due`, that the macro resolves itself and that
+/// would not otherwise appear in the expansion.
 pub(in crate::expand) fn options(model: &Model) -> Option<TokenStream> {
     let events = model.event_options().filter_map(|(_, method)| {
         let cfg = &model.event(method)?.callee.cfg;

@@ -83,8 +83,8 @@ pub(crate) fn expand(reader: Reader, input: TokenStream) -> syn::Result<(TokenSt
     Ok((tokens, errors.into_vec()))
 }
 
-/// Generates the path of a function that [`expand`] gives the event enum. If a module is missing, so is that enum, and rustc reports no
-/// error for its functions.
+/// Generates the path of an associated function that [`expand`] adds to the event enum. If a module is missing, so is that enum,
+/// and rustc reports no further errors for its functions.
 pub(in crate::expand) fn function(name: &str, model: &Model, names: &Names) -> TokenStream {
     let (event, (_, ty_generics, _)) = (&names.event, model.generics.split_for_impl());
     let name = Ident::new(name, Span::call_site());
@@ -101,7 +101,8 @@ pub(in crate::expand) fn constructor(method: &Ident) -> String {
     format!("__new_{}", method.unraw())
 }
 
-/// Returns whether no event of a module has the variant of a part, or of an event in another block.
+/// Returns whether the events of all modules can be merged into the node's enum: no variant's name clashes with that of a part,
+/// or of an event in another block.
 fn have_distinct_variants(model: &Model, modules: &[(&Part, &[Event])]) -> bool {
     let of_events = model.events.iter().map(|event| event.variant.clone());
     let of_parts = model.node_parts().map(|part| part.variant.clone());

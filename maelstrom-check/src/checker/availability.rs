@@ -19,7 +19,7 @@ pub enum RequiredAvailability {
 
 /// Checks availability. The history is invalid if fewer operations succeeded than [`Options::availability`] requires.
 ///
-/// Maelstrom rounds the fraction to 32 bits, and compares it with one of 64: to it 9 of 10 is less than 0.9.
+/// Maelstrom rounds the fraction to 32 bits, and compares it with a 64-bit float, so for Maelstrom 9 of 10 is less than 0.9.
 pub fn check_availability(history: &History, options: &Options) -> CheckResult {
     let entries = || history.outline().client_operations().map(|(_, it)| it).filter(|it| !it.is_one_way());
     let count = |kind| entries().filter(|entry| entry.kind == kind).count();

@@ -12,8 +12,8 @@ use crate::{
 /// Splits a history by key, and checks each part as a history of its own, with the key removed from its values. The entries keep
 /// their indices.
 ///
-/// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first of the worst,
-/// and each key that has another kind of anomaly.
+/// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first key with the
+/// worst verdict, and each key that has another kind of anomaly.
 pub(super) fn check_each_key(history: &History, check: impl Fn(&mut History) -> CheckResult) -> CheckResult {
     let mut entries: BTreeMap<&Value, Vec<(&Operation, &Value)>> = BTreeMap::new();
     for (_, entry) in history.client_operations() {

@@ -6,8 +6,8 @@ use crate::{Value, registry::Workload};
 impl HistoryFile {
     /// Returns the workloads that the history can belong to: those that match the functions and values of all its operations.
     ///
-    /// If there is none, returns those that come nearest, whose [`check`](Self::check) names what does not fit. A history that
-    /// has the write of no workload, or no operations, has no such ones.
+    /// If there is none, returns the workloads that match best, for which [`check`](Self::check) names the mismatch. The list
+    /// is empty if the history has no operations, or none that is the write of any workload.
     pub fn candidate_workloads(&self) -> Vec<&'static str> {
         let fitting = self.fitting_workloads();
         if !fitting.is_empty() {

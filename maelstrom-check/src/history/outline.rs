@@ -8,7 +8,8 @@ use super::{Kind, Operation, Process};
 
 /// The entries of a [`History`](super::History), in which a successful `read` of a long list may have `null` for its value.
 ///
-/// Unlike the methods of the same names there, these take no memory. [`History::entry`](super::History::entry) has any value.
+/// Unlike the methods of the same names on `History`, these unpack nothing, and so allocate no memory.
+/// [`History::entry`](super::History::entry) returns an entry with its full value.
 #[derive(Clone, Copy, Debug)]
 pub struct Outline<'h> {
     pub(super) operations: &'h [Operation],

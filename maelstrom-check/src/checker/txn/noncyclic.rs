@@ -159,7 +159,8 @@ fn dirty_reads(
 
 /// Adds reads of what no transaction wrote.
 ///
-/// Elle fails on one in the longest list of a key, and takes that of a register for its initial value (`Quirk::PhantomElements`).
+/// Elle fails on such an element in the longest list of a key, and treats such a value of a register as its initial value
+/// (`Quirk::PhantomElements`).
 fn phantoms(transactions: &Transactions<'_>, writers: &Writers, cases: &mut AnomalyCases) {
     let is_initial = |element: u32| !transactions.shape.has_lists && transactions.value(element).is_null();
     for (entry, mop, seen) in transactions.reads(&[Kind::Ok]) {

@@ -46,7 +46,7 @@ pub(super) struct Reading {
 impl HistoryFile {
     /// Finds the shape of the history among those of a workload, and translates the history for the checker.
     ///
-    /// Fails if it has none, unless the verdict of Maelstrom is asked for, whose checkers take what they get.
+    /// Fails if no shape matches, unless Maelstrom's verdict is asked for: its checkers do not validate their input.
     pub(super) fn understand(
         &mut self,
         workload: &'static Workload,

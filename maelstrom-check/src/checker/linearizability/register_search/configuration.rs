@@ -69,8 +69,8 @@ impl Configuration {
             && self.used.is_subset(&other.used)
     }
 
-    /// Relaxes this configuration so that it also dominates `other`, which has the same value. No real order may lead to the
-    /// result.
+    /// Relaxes this configuration so that it also dominates `other`, which has the same value. The result may be a
+    /// configuration that no real order leads to.
     pub(super) fn merge(&mut self, other: &Self) {
         self.owed &= other.owed;
         self.available |= other.available;

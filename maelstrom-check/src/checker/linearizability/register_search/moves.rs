@@ -264,7 +264,7 @@ impl Moves<'_, '_> {
     /// delayed at least as long, and `other` may be left out whenever this cas may. Any order that takes `other` here can then
     /// swap the two.
     ///
-    /// The order may have this one in a hidden chain, where the other one was invoked too late to be. But all calls of that
+    /// The order may have this cas in a hidden chain, for which the other cas was invoked too late. But all calls of that
     /// chain are in flight, so it can be here instead: this cas and the rest of the chain, then the chain's beginning and
     /// the other cas.
     fn replaces(&self, slot: usize, other: Choice, from: &Configuration) -> bool {

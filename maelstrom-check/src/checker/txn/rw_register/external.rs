@@ -88,7 +88,7 @@ impl External {
 
 /// Returns for each element whether a read of it identifies its writer.
 ///
-/// They do not if a transaction of unknown outcome wrote the same value as another one, or if null was written, which is
+/// It does not if a transaction of unknown outcome wrote the same value as another one, or if null was written, which is
 /// also the initial value. Elle ignores that. It is an error if two successful transactions wrote the same value.
 fn clear_elements(transactions: &Transactions<'_>) -> Vec<bool> {
     let mut counts = vec![(0_u32, 0_u32); transactions.elements.len()];

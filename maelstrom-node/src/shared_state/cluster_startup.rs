@@ -12,8 +12,8 @@ use std::{
 
 use super::output::Output;
 
-/// The assumed duration of the startup: a base, and a part for each node. With 25 nodes, participants of Maelstrom
-/// appeared up to 230 ms after the first.
+/// The fixed part of the assumed duration of the cluster's startup, to which a time per node is added. With 25 nodes,
+/// participants of Maelstrom appeared up to 230 ms after the first.
 const BASE_STARTUP_TIME: Duration = Duration::from_millis(500);
 const STARTUP_TIME_PER_NODE: Duration = Duration::from_millis(20);
 /// The upper limit on the time for which messages are delayed at startup. Maelstrom waits 10 s for the reply to `init`, which may
@@ -76,7 +76,7 @@ impl ClusterStartup {
         self.end.get().map_or(Duration::ZERO, |end| end.saturating_sub(now))
     }
 
-    /// Returns whether messages are delayed although the time for that is over.
+    /// Returns whether the startup delay has expired, while messages are still being delayed.
     #[inline]
     pub(crate) fn is_due(&self, now: Duration) -> bool {
         self.end.get().is_some_and(|end| end <= now)

@@ -44,7 +44,7 @@ pub(crate) struct Wants {
     pub(crate) types: bool,
     /// See [`OPENAPI`](crate::engine::hosting::wrapper::OPENAPI).
     pub(crate) openapi: bool,
-    /// Whether to build the OpenAPI document only on request, because the last start has failed, perhaps while building it.
+    /// Whether the node's last start has failed, perhaps while it was building the OpenAPI document.
     pub(crate) openapi_on_request: bool,
     /// See [`METRICS`](crate::engine::hosting::wrapper::METRICS).
     pub(crate) sync_times: bool,

@@ -115,7 +115,7 @@ pub(crate) enum Admission {
 struct Answer {
     json: OwnedJson,
     is_unavailable: bool,
-    /// Whether it is the error for an unknown type or for wrong fields.
+    /// Whether the reply is the error for an unknown message type or for wrong fields.
     is_not_understood: bool,
 }
 
@@ -124,7 +124,8 @@ impl Keys {
         Self { seed, ..Self::default() }
     }
 
-    /// Hashes what is not in the storage. Saved traces rely on the hashes of nodes without keys, so for those it adds nothing.
+    /// Hashes the state of idempotency keys that is not in the storage. For a node without keys it adds nothing, since saved
+    /// traces rely on the hashes of such nodes.
     pub(crate) fn hash_pending(&self, hasher: &mut impl Hasher) {
         if self.made.get() > 0 {
             ("made keys", self.made.get()).hash(hasher);
@@ -352,7 +353,7 @@ impl Claim {
         self.runtime.store_as_begun(&self.key);
     }
 
-    /// Stores a reply, and sends it to the first attempt and to those that wait. The claim has to be dropped next.
+    /// Stores a reply, and sends it to the first attempt and to the retries that wait for it. The claim has to be dropped next.
     pub(crate) fn reply(self: Rc<Self>, sender: &NodeId, msg_id: u64, payload: WritePayload<'_>) {
         let runtime = &self.runtime;
         let first = Attempt { sender: sender.clone(), msg_id };

@@ -52,7 +52,8 @@ pub(crate) enum Delivery {
     Held,
 }
 
-/// Passes a message to the node, with the length of its text and the cursor before it.
+/// A function that passes a reliable message to the node, with the length of the message's text and the link's cursor just before
+/// it.
 type Deliver<'d> = &'d mut dyn FnMut(&mut RawMessage<'_>, usize, Cursor) -> Delivery;
 
 /// When the batch to each receiver times out.
@@ -104,7 +105,7 @@ impl Links {
 }
 
 impl Runtime {
-    /// Takes over what the node's earlier incarnations have stored.
+    /// Restores the inbox and the outbox of reliable messages that the node's earlier incarnations have stored.
     pub(crate) fn restore_links(&self) -> Result<()> {
         self.links.inbox.replace(Inbox::restore(self.storage()));
         self.store.refused_writes.watch(Inbox::held_values(self.storage()));
@@ -154,7 +155,8 @@ impl Runtime {
         count
     }
 
-    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
+    /// Handles a batch of reliable messages or an acknowledgement, and refuses either from a client. `handle` gets each new
+    /// message of a batch.
     pub(crate) fn receive_on_link(&self, message: &RawMessage<'_>, handle: Deliver<'_>) {
         if self.identity().is_client(&message.src) {
             return self.refuse_client(message);
@@ -205,7 +207,7 @@ impl Runtime {
         }
     }
 
-    /// Returns the least time to wait for the acknowledgement of a batch that is sent now.
+    /// Starts measuring the round trip of a batch that is sent now, and returns the minimum time to wait for its acknowledgement.
     fn begin_round_trip(&self, receiver: &NodeId, batch: &Batch<'_>) -> Duration {
         // The model checker has no latency to measure: it tries a timeout both before and after the acknowledgement.
         if self.fingerprints().is_some() {

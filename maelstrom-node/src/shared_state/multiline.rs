@@ -11,7 +11,7 @@ use super::{Runtime, dropped::Dropped};
 pub(crate) struct OpenObject {
     /// The number of open braces and brackets. It is zero if there is no such object.
     depth: Cell<usize>,
-    /// The report of its first line, which is logged only if the object never ends.
+    /// The report about the object's first line, which is logged only if the object never ends.
     withheld: RefCell<Option<Dropped>>,
 }
 

@@ -23,8 +23,8 @@ pub const REPLICATION_PREFIX: &str = "$replicated.";
 
 #[derive(Clone, Copy)]
 pub(crate) struct PayloadCheck {
-    /// Whether a payload may be a handwritten reply. Only a `#[fallback]` sees the id of a request, so only a
-    /// node with one can intend that.
+    /// Whether a payload may be a handwritten reply. Only a `#[fallback]` handler sees the id of a request, so only a node with
+    /// such a handler can write a reply by hand on purpose.
     pub(crate) allows_replies: bool,
 }
 

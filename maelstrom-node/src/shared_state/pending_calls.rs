@@ -30,10 +30,11 @@ pub(crate) struct PendingCalls {
     pub(crate) closed: Cell<bool>,
     next_id: Cell<u64>,
     pub(crate) timeout: Cell<Duration>,
-    /// Whether a call whose timeout is longer than the lifetime of its idempotency key continues with follow-up requests. This is
-    /// set only for the client of a service, since no other caller loses attempts that early.
+    /// Whether a call continues with follow-up requests if its timeout is longer than the time for which its idempotency key may
+    /// be retried. Only the client of a service sets this, since only it loses attempts that early.
     pub(crate) follows_up: Cell<bool>,
-    /// The retries that a call has by default, with a key. Only the client of a replicated service has any.
+    /// The default number of retries of a call, and their backoff. These retries use an idempotency key. Only the client of a
+    /// replicated service has any.
     pub(crate) keyed_retries: Cell<Option<(u32, Backoff)>>,
     /// The earliest deadline of the timeouts around the future that is being polled.
     present_deadline: Cell<Option<Duration>>,
@@ -123,7 +124,8 @@ impl PendingCalls {
         self.calls.borrow().contains_key(&msg_id)
     }
 
-    /// Notes that the replies which are polled within the returned scope are awaited only until this time.
+    /// Enters the scope of a timeout: replies that are polled before the returned guard is dropped are awaited only until
+    /// `deadline`.
     #[inline]
     pub(crate) fn enter_timeout(&self, deadline: Duration) -> TimeoutScope<'_> {
         let outer = self.present_deadline.get();

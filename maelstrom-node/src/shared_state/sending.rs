@@ -187,7 +187,7 @@ impl Runtime {
         self.with_buffer(|text| write_json(text, payload).map(|()| Rc::from(&text[..])))
     }
 
-    /// Lends an empty buffer, which has usually grown enough for a body before.
+    /// Calls `work` with an empty buffer that is reused, and so usually has enough capacity for a message body.
     #[inline]
     fn with_buffer<T>(&self, work: impl FnOnce(&mut Vec<u8>) -> T) -> T {
         let mut text = self.sending.body.take();
@@ -216,7 +216,7 @@ impl Runtime {
         }
     }
 
-    /// Drops all messages but the first `kept`. The replies among them become `error`.
+    /// Drops all messages in the output but the first `kept`. Each dropped reply is replaced by `error`.
     pub(crate) fn withdraw_messages(&self, kept: usize, error: &Error) {
         if self.output.borrow().lines.len() == kept {
             return;

@@ -117,10 +117,10 @@ pub(crate) fn shutdown_timed_out() -> Result<()> {
 pub(crate) struct HandlerTask {
     runtime: Rc<Runtime>,
     name: &'static str,
-    /// The number of the input line whose handling it belongs to.
+    /// The number of the input line whose handling this task belongs to.
     line: Option<u64>,
     activity: Option<Activity>,
-    /// The length of the message that it keeps in the node's backlog.
+    /// The length of the message that this task counts towards the node's backlog.
     message_bytes: Option<usize>,
     future: Option<BoxFuture>,
 }

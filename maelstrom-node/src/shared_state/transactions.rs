@@ -30,7 +30,7 @@ pub(crate) struct Transactions {
     pub(crate) failure: Cell<Option<Error>>,
     /// The number of read-only requests that the open transaction has sent. Unlike its other messages, they are no effect.
     pub(crate) sent_reads: Cell<usize>,
-    /// The number of its other requests.
+    /// The number of requests that the open transaction has sent and that are not read-only.
     pub(crate) sent_writes: Cell<usize>,
     /// The number of write requests of the currently polled handler or task that have reached no node. Each call keeps the
     /// counter of the handler that sent it, since another handler may await the call's result.

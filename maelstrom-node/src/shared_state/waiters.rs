@@ -49,9 +49,9 @@ pub(crate) struct Waiters {
     pub(crate) has_volatile_fields: Cell<bool>,
     /// Whether the last wait in the open transaction has timed out.
     pub(crate) has_timed_out: Cell<bool>,
-    /// The waiters whose entries were written since they were tested.
+    /// The ids of the waiters whose watched map entries were written since their conditions were last evaluated.
     written: RefCell<BTreeSet<u64>>,
-    /// The messages whose handlers wait.
+    /// The number and size of the messages whose handlers wait for a condition.
     pub(crate) messages: Backlog,
 }
 

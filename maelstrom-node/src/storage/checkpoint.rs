@@ -13,7 +13,7 @@ const SUFFIX: &str = r#""]]]"#;
 /// A checkpoint in the copy that a compaction writes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Checkpoint {
-    /// The number of its own line.
+    /// The number of the checkpoint's own line in the copy.
     pub(super) line: u64,
     /// The number of lines that the old file had when the compaction began.
     pub(super) first_line: u64,

@@ -9,17 +9,17 @@ use super::{Batch, Record, Snapshot};
 #[derive(Debug)]
 pub struct Chunks {
     data: Snapshot,
-    /// A chunk ends after this many bytes.
+    /// The size, in bytes, after which a chunk ends.
     bytes: usize,
     starts: Vec<Position>,
     /// The start of the chunk that has not been found yet. `None` after the last.
     next: Option<Position>,
 }
 
-/// The place of a record.
+/// The position of a record within a snapshot.
 #[derive(Clone, Debug)]
 struct Position {
-    /// `None` for the node's own data.
+    /// The part that the record belongs to, or `None` for the node's own data.
     part: Option<Arc<str>>,
     place: Place,
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::{Batch, Json, Record, Snapshot, SystemDirectory, WriteAheadLog};
 use crate::base::error::Result;
 
-/// Texts by their keys, in a directory that is locked until this is dropped.
+/// A durable map from keys to strings. Its directory is locked until this value is dropped.
 #[expect(missing_debug_implementations, reason = "the log has none")]
 pub struct DurableTexts {
     log: WriteAheadLog<SystemDirectory>,

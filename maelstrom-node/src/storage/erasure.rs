@@ -20,10 +20,10 @@ const MAX_NAMED_PATHS: usize = 3;
 
 /// Checks either the keys or the values of one durable field.
 pub(super) struct ErasureCheck {
-    /// What each path begins with.
+    /// The prefix of each reported path.
     root: &'static str,
     schema: Schema,
-    /// The key of its record in [`DEFAULTS`].
+    /// The key under which the declared defaults are stored in [`DEFAULTS`].
     defaults_key: String,
     /// The record of declared defaults as it was last read, and its decoded content. An undo may change the record.
     defaults: (Option<Json>, Defaults),

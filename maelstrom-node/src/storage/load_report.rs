@@ -17,7 +17,7 @@ pub(crate) struct LoadReport {
     /// The storage key of the record that is being decoded or indexed, in the last of `fields`. If the start fails meanwhile,
     /// that record is the cause.
     pub(crate) place: Option<Arc<str>>,
-    /// Why that record is unreadable, without its location. A panic leaves none.
+    /// Why the record at `place` is unreadable, without the record's location. `None` after a panic.
     pub(crate) cause: Option<Error>,
 }
 
@@ -52,8 +52,8 @@ impl LoadReport {
         });
     }
 
-    /// Records that this program spells the current key differently. An undo also decodes entries, but those
-    /// don't belong to the last field.
+    /// Records that this program would store the current map key under `own_place` instead. An undo also decodes entries, but
+    /// those don't belong to the last field.
     pub(super) fn note_spelling(&mut self, own_place: &Arc<str>) {
         if let (Some(field), Some(place)) = (self.fields.last_mut(), &self.place) {
             field.spellings.push((Arc::clone(place), Arc::clone(own_place)));

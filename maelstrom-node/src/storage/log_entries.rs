@@ -9,7 +9,7 @@ use super::Json;
 #[derive(Clone, Default)]
 pub(super) struct LogEntries {
     slots: Vec<Json>,
-    /// The number of slots before the first entry. It is at most that of the entries.
+    /// The number of vacant slots before the first entry. It never exceeds the number of entries.
     vacant: usize,
     text_bytes: usize,
 }

@@ -11,13 +11,13 @@ use super::{
 /// A file, and where its next line goes.
 pub(super) struct LogFile<F> {
     pub(super) file: F,
-    /// In bytes, without the unused space.
+    /// The length of the file in bytes, without the unused space.
     pub(super) length: u64,
     /// The number of lines after the header.
     pub(super) lines: u64,
     /// The bytes of [unused space](super::unused_space), all of which are synced.
     pub(super) unused: u64,
-    /// After a growth has failed, the next one waits until the file has this length.
+    /// The file length at which preallocation is tried again after it has failed.
     pub(super) next_growth: u64,
 }
 

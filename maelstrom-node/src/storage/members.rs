@@ -17,10 +17,10 @@ pub struct Member<'m> {
     pub value: &'m str,
 }
 
-/// An object or a list that has begun.
+/// A JSON object or list that the scan has entered and not left yet.
 struct Level {
     is_object: bool,
-    /// The length of its own path.
+    /// The length of the path of this object or list.
     path_bytes: usize,
     /// The offset at which the value of the object's current field begins.
     value_start: Option<usize>,

@@ -8,7 +8,8 @@ use std::{
 
 use super::{Batch, Record, Snapshot, Storage};
 
-/// The inner node's own data is the part with this name, and its part `p` is `NAME/p`.
+/// The storage of an inner node, kept within its wrapper's storage. The inner node's own data is the part `NAME`, and its part
+/// `p` is `NAME/p`.
 #[derive(Debug)]
 pub struct Nested<'s> {
     storage: Storage<'s>,
@@ -68,13 +69,13 @@ impl<'s> Nested<'s> {
         nested_snapshot(&self.storage.snapshot(), &self.name)
     }
 
-    /// Returns the approximate size of its records.
+    /// Returns the approximate size of the inner node's records, in bytes.
     pub fn bytes(&self) -> usize {
         let all = self.storage.snapshot();
         all.part(&self.name).size() + all.parts_within(&self.name).map(|(_, part)| part.size()).sum::<usize>()
     }
 
-    /// Removes its logs, and up to `count` keys. Returns whether that was all.
+    /// Removes the inner node's logs, and up to `count` of its keys. Returns whether the removal is known to be complete.
     pub fn remove_some(&self, mut count: usize) -> bool {
         let mut names = vec![Arc::clone(&self.name)];
         names.extend(self.storage.snapshot().parts_within(&self.name).map(|(name, _)| Arc::clone(name)));

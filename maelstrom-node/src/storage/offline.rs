@@ -14,7 +14,7 @@ use crate::base::error::{Error, Result};
 /// What a node would find in its directory.
 #[derive(Debug)]
 pub struct StoredData {
-    /// All complete batches.
+    /// The data of all complete batches.
     pub snapshot: Snapshot,
     /// The length of the incomplete line after them, or 0.
     pub incomplete_bytes: u64,

@@ -76,7 +76,7 @@ pub(super) struct Contents {
     pub(super) last_batch: Option<u64>,
     /// The position after the last valid line.
     pub(super) end: u64,
-    /// The length of the incomplete write after it, without unused space, or 0.
+    /// The length of the incomplete write after the last valid line, without unused space, or 0.
     pub(super) incomplete: u64,
     pub(super) has_unused_space: bool,
 }
@@ -130,7 +130,8 @@ pub(super) enum Unreadable {
 pub(super) enum Remedy {
     /// Restore a backup. The damage precedes the seal, so the lines before it don't form a state that the node has ever had.
     OnlyBackup,
-    /// The file opens after a cut at the damage, without the later writes. The manual has the conditions, so the error gives no command.
+    /// Truncate the file at the damage. It then opens, without the later writes. The manual has the conditions for this, so the
+    /// error gives no command.
     Cut,
     /// Like [`Cut`](Self::Cut), but the file may not be damaged: if a program truncates the file before it has erased an
     /// incomplete line's beginning, a power loss leaves zeros there. A zeroed block in an acknowledged line looks the same, so

@@ -111,7 +111,7 @@ struct Lines {
 /// The result of opening a directory.
 #[derive(Debug, Default)]
 pub(crate) struct Recovered {
-    /// `None` without a file, or with one of version 1.
+    /// The node that wrote the file. `None` if there is no file, or the file has version 1.
     pub(crate) owner: Option<Owner>,
     pub(crate) snapshot: Snapshot,
     /// A message for the log.
@@ -235,7 +235,8 @@ impl<D: Directory> WriteAheadLog<D> {
         self.directory.remove(NEW_FILE).ok();
     }
 
-    /// Reads the file, if it exists. Also returns the whole backlog of a compaction that has begun at `first_line`.
+    /// Reads the file, if it exists. If a compaction has begun at `first_line`, it also returns all batches that this compaction
+    /// has to copy.
     fn read(&self, first_line: Option<u64>) -> Result<(Option<Contents>, Option<Backlog>)> {
         let begin_at = |line: u64, data: &Snapshot| {
             (first_line == Some(line)).then(|| Backlog::new(data, line, self.limits.step_bytes))
@@ -362,7 +363,8 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 }
 
-/// Whether the file's name is in doubt, or its version is 1, which can hold neither the node nor every record.
+/// Whether the file has to be copied before it is appended to: its name may not be durable, or it has version 1, which can hold
+/// neither the node's name nor every kind of record.
 fn needs_copy(contents: &Contents) -> bool {
     contents.last_batch.is_none() || contents.node.is_none()
 }

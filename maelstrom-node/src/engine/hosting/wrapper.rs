@@ -115,7 +115,7 @@ pub fn inner_options(ctx: &Outer, seed: u64) -> EngineOptions {
         .observe_handlers(move |handler| outer.handler_returned(handler))
 }
 
-/// Returns by how much a simulation has let the inner node's time jump since the wrapper's start.
+/// Returns the total length of the simulated time jumps of the inner node since the wrapper's start.
 pub fn inner_jumps(ctx: &Outer) -> Duration {
     ctx.runtime().time_jumps.of_inner.get().unwrap_or_default()
 }
@@ -231,7 +231,7 @@ pub fn stored(ctx: &Outer) -> Ref<'_, Snapshot> {
     ctx.runtime().store.snapshot()
 }
 
-/// Returns the approximate size of the records and messages that an engine has not given out yet, in bytes.
+/// Returns the approximate size, in bytes, of the records and messages that the driver has not taken from an engine yet.
 pub fn pending_bytes(engine: &AnyEngine) -> usize {
     engine.writes_len() + engine.output_len()
 }

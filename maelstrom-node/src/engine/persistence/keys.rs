@@ -36,7 +36,7 @@ impl Effects {
 }
 
 impl AnyEngine {
-    /// Handles a message of the type [`KEYED`], whose text has this length.
+    /// Handles a request with an idempotency key, which has the type [`KEYED`]. `bytes` is the length of the message's text.
     #[inline(never)]
     pub(super) fn handle_keyed(&mut self, message: &RawMessage<'_>, bytes: usize) {
         let (runtime, sender) = (&self.shared.runtime, &message.src);

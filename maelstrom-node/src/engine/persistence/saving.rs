@@ -95,7 +95,8 @@ impl AnyEngine {
         Ok(())
     }
 
-    /// Fails if the node keeps one of the `noted` durable values outside of the fields that it lists as durable.
+    /// Fails if the node keeps one of the `noted` durable values outside of the fields that it lists as durable. If a task or a
+    /// test may have the value, that is only logged.
     #[cold]
     fn check_unlisted(&self, noted: &[Noted]) -> Result<()> {
         let runtime = &self.shared.runtime;

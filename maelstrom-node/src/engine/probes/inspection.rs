@@ -14,7 +14,7 @@ pub fn untyped<N: Node>(engine: &Engine<N>) -> &AnyEngine {
     &engine.any
 }
 
-/// Like [`untyped`], mutable.
+/// Like [`untyped`], but returns a mutable reference.
 pub fn untyped_mut<N: Node>(engine: &mut Engine<N>) -> &mut AnyEngine {
     &mut engine.any
 }

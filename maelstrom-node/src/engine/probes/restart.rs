@@ -32,7 +32,8 @@ impl AnyEngine {
         })
     }
 
-    /// Handles `init` in a new engine, with the clocks that the `original` has now.
+    /// Starts this new engine as a restarted copy of `original`: restores the restart point, and handles `init` with the clocks
+    /// that `original` has now.
     pub fn start_as_copy(
         &mut self,
         original: &Self,

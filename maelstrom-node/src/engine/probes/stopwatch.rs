@@ -170,7 +170,7 @@ impl Measurements {
     }
 }
 
-/// Tells stopwatches that a thread which takes turns with theirs begins a step.
+/// Notifies stopwatches that a step begins on another thread, which runs alternately with the stopwatches' own thread.
 pub(in crate::engine) fn take_turn() {
     Lap::begin(Instant::now());
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::engine::any_engine::AnyEngine;
 
 impl AnyEngine {
-    /// Lets time jump for the node, or for the node within a wrapper. It runs no handler.
+    /// Moves the node's clock forward by `length`, or in a wrapper the inner node's clock. No handler runs.
     pub fn jump(&mut self, length: Duration) {
         let jumps = &self.runtime().time_jumps;
         let total = if self.hosting.is_wrapper { &jumps.of_inner } else { &jumps.own };
@@ -16,7 +16,8 @@ impl AnyEngine {
         }
     }
 
-    /// Returns by how much the engine's time is ahead. Its driver adds this to each time that it passes in, and subtracts it from deadlines.
+    /// Returns how far time jumps have put the engine's clock ahead of the driver's. The driver adds this to each time that it
+    /// passes in, and subtracts it from deadlines.
     #[inline]
     pub fn jumped(&self) -> Duration {
         self.runtime().jumped()

@@ -83,7 +83,7 @@ fn cancel_each(mut tasks: Vec<PendingTask>, collector: &Collector) {
     }
 }
 
-/// Drops the tasks that could go on, and then the tasks that have waited for them. Returns whether there were any.
+/// Drops the tasks that have been woken, and then any tasks that this wakes in turn. Returns whether it has dropped any.
 fn drop_woken(tasks: &mut Vec<PendingTask>) -> bool {
     let count = tasks.len();
 

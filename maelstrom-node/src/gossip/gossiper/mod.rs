@@ -213,7 +213,8 @@ impl Gossiper {
 
 /// The methods that the `Gossip` field calls.
 impl Gossiper {
-    /// Merges a change of this replica. Returns whether the node sees a change.
+    /// Merges a change that this replica has made, and schedules it for sending. Returns whether the state that the node reads
+    /// has changed.
     pub(crate) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
         let merged = self.memory.state.write(ctx, delta)?;
         if merged.is_new {

@@ -46,7 +46,7 @@ pub(crate) struct Link {
     promised: Option<(Reach, Position)>,
     mine: LinkRole,
     theirs: LinkRole,
-    /// The latest position of the peer.
+    /// The latest known position of the peer's log.
     head: Position,
     /// Padding for the link's hash, always 0. Saved traces with steps of version 2 derive their random numbers from that hash,
     /// which includes this word.
@@ -129,7 +129,8 @@ impl Link {
         self.is_route() && !self.is_suspected()
     }
 
-    /// Whether the peer can count as a replica for which handlers wait.
+    /// Whether the changes that handlers wait for are sent over this link, so that the peer can count as one of the awaited
+    /// replicas.
     pub(crate) fn takes_awaited_changes(&self) -> bool {
         self.is_in_use() || self.mine == LinkRole::Standby && !self.is_suspected()
     }

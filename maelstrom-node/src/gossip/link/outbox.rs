@@ -24,7 +24,8 @@ use crate::gossip::{
     wire::{Answer, Receipt},
 };
 
-/// The rounds between two checks whether an undeliverable piece is still needed. Each takes a pass over the state.
+/// The number of rounds between two checks of whether an undeliverable piece is still needed. Each check takes a pass over the
+/// state.
 const ROUNDS_TO_CHECK: u8 = 4;
 /// The rounds after which an undeliverable piece is given up in any case. The peer may have got it from another node.
 const ROUNDS_TO_GIVE_UP: u8 = 40;
@@ -40,9 +41,9 @@ pub(crate) struct Outbox {
     changes: VecDeque<Piece>,
     /// The repair (set reconciliation) in progress, while it still has questions for the peer.
     repair: Option<Repair>,
-    /// The pieces of what a repair has found that are not in the window yet.
+    /// The pieces with the deltas that a repair has found the peer to lack, and that are not in the send window yet.
     missing: VecDeque<Piece>,
-    /// The nodes whose latest report is in no batch yet.
+    /// The nodes whose latest membership report has not been put into a batch for this peer yet.
     pub(crate) unreported: BTreeSet<NodeId>,
     /// The rounds for which a piece has been undeliverable.
     blocked_rounds: u8,
@@ -92,7 +93,7 @@ impl Outbox {
         !self.window.is_waiting() && !self.repair.as_ref().is_some_and(Repair::is_put_off)
     }
 
-    /// Whether the next interval has something to do.
+    /// Whether there is something to do in the next interval: a repair to begin, or changes or reports to send.
     pub(crate) fn has_news(&self, log: &Log, peer: Option<&Replica>) -> bool {
         self.needs_repair(log, peer) || self.uncollected_since(log).is_some() || self.can_report()
     }
@@ -242,7 +243,7 @@ impl Outbox {
         }
     }
 
-    /// Whether a piece of the group with this end is yet to be made, sent or acknowledged.
+    /// Whether the group that ends at the log position `end` has a piece that is yet to be created, sent or acknowledged.
     fn is_on_its_way(&self, end: Position) -> bool {
         let mut pieces = self.window.pieces().chain(self.changes.front()).chain(self.missing.front());
 
@@ -250,7 +251,7 @@ impl Outbox {
             || self.repair.as_ref().is_some_and(|repair| repair.position() == end)
     }
 
-    /// Gives up all groups that the peer has not merged. The next interval sends their content anew.
+    /// Discards all groups that the peer has not merged. The next interval sends their content again.
     fn rewind(&mut self) {
         self.cursor = Some(self.known()).filter(|known| *known > 0);
         self.unmerged.clear();

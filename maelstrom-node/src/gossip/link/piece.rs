@@ -40,7 +40,7 @@ impl Packer {
         self.last_number
     }
 
-    /// Makes a [`Group`] of deltas. It has at least one piece.
+    /// Forms a [`Group`] from deltas, and returns it split into pieces that each fit one batch. There is at least one piece.
     pub(crate) fn pack(&mut self, deltas: Vec<Delta>, after: Position, end: Position) -> VecDeque<Piece> {
         let batches = self.cut(deltas);
         let number = if batches.len() > 1 { self.next_number() } else { UNTRACKED };

@@ -48,7 +48,8 @@ impl StallDetector {
         self.is_stalled |= self.restarts >= RESTARTS_TO_STALL;
     }
 
-    /// Whether the link works again: the peer has merged what it was owed, and after a restart has passed on the others' states.
+    /// Whether the link works again: the peer has merged the state that this replica had at the first timeout or restart, and
+    /// after a restart has also relayed the other nodes' states.
     pub(super) fn are_over(self, known: Position, has_relayed: bool) -> bool {
         known >= self.position && (self.restarts == 0 || has_relayed)
     }

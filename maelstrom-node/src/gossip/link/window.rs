@@ -31,7 +31,7 @@ pub(crate) const MAX_FULL_MESSAGES: usize = 4;
 #[derive(Hash)]
 pub(crate) struct Window {
     unacknowledged: Vec<Sent>,
-    /// The rounds for which an acknowledgement has been due.
+    /// The number of rounds for which the window has been waiting for an acknowledgement.
     waited: u8,
     /// The number of rounds without an acknowledgement after which the peer is suspected. It grows on a slow
     /// link, where the peer would otherwise be reported as down again and again.
@@ -74,7 +74,7 @@ struct Sent {
     fast_resends: u8,
     /// Whether a later, smaller batch was acknowledged in this round, while this one was overdue.
     is_passed_over: bool,
-    /// The number of rounds in which `is_passed_over` was set, since a batch of this batch's size last arrived.
+    /// The number of rounds in which `is_passed_over` was set, counted since a batch at least as large as this one last arrived.
     rounds_passed_over: u8,
 }
 
@@ -153,7 +153,8 @@ impl Window {
         }
     }
 
-    /// Returns what the batch with this number has carried, unless it was acknowledged before.
+    /// Removes the acknowledged batch with this number, and returns what it has carried. Returns `None` if it was acknowledged
+    /// before.
     pub(crate) fn acknowledge(&mut self, number: Number, merged: Option<Position>) -> Option<Load> {
         let index = self.unacknowledged.iter().position(|sent| sent.number == number)?;
         let sent = self.unacknowledged.remove(index);
@@ -222,7 +223,7 @@ impl Load {
         }
     }
 
-    /// Returns the size of its deltas.
+    /// Returns the size of the batch's deltas, in bytes.
     fn bytes(&self) -> usize {
         self.piece().map_or(0, |piece| piece.bytes)
     }

@@ -32,7 +32,7 @@ impl Replica {
         &self.node
     }
 
-    /// Returns the author of content that has no history.
+    /// Returns a placeholder replica, which stands as the author of content that has no history.
     pub(crate) fn nobody() -> Self {
         Self::new("", u64::MAX)
     }

@@ -29,7 +29,7 @@ pub(crate) struct Repair {
     unasked: Vec<Slice>,
     /// The slices to ask about again in the next round.
     put_off: Vec<Slice>,
-    /// The places in the snapshot of the deltas that were found to be missing.
+    /// The deltas that the peer was found to lack, as indices into the snapshot.
     found: Vec<usize>,
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct ForgottenProbes {
 }
 
 impl ForgottenProbes {
-    /// Asks for one more pass.
+    /// Requests one more pass of probes over the forgotten nodes, if there are any.
     pub(crate) fn request(&mut self) {
         self.is_requested = !self.forgotten.is_empty();
     }

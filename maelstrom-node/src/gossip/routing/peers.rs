@@ -47,13 +47,14 @@ impl Peers {
         Self::Random(peers)
     }
 
-    /// Whether this topology routes around failures: the loss of a node can cut others off, and they know its
-    /// neighbours.
+    /// Whether this topology routes around failures. That applies where the loss of a node can cut others off, and all nodes know
+    /// that node's neighbours.
     pub(crate) fn heals(self) -> bool {
         !matches!(self, Self::All | Self::Topology)
     }
 
-    /// Returns the links between this many members, if it [heals](Self::heals).
+    /// Returns the links of this topology for `size` members, or `None` unless the topology [routes around
+    /// failures](Self::heals).
     pub(crate) fn graph(self, size: usize) -> Option<Vec<Edge>> {
         match self {
             Self::All | Self::Topology => None,
@@ -72,7 +73,7 @@ impl Edge {
         Self(one.min(other), one.max(other))
     }
 
-    /// Returns the other end, if this node is one of them.
+    /// Returns the other end of the edge, or `None` if `node` is not one of its ends.
     pub(crate) fn other_end(self, node: usize) -> Option<usize> {
         if node == self.0 { Some(self.1) } else { (node == self.1).then_some(self.0) }
     }
@@ -101,7 +102,7 @@ fn tree(size: usize, children: usize) -> Vec<Edge> {
     (1..size).map(|node| Edge((node - 1) / children, node)).collect()
 }
 
-/// Returns a ring through all nodes, in a random order that follows from its number.
+/// Returns the edges of a ring through all nodes, in a pseudo-random order that is seeded by `number`.
 fn ring(size: usize, number: usize) -> Vec<Edge> {
     let mut order: Vec<usize> = (0..size).collect();
     order.sort_unstable_by_key(|node| scramble((number as u64) << 32 | *node as u64));

@@ -23,7 +23,7 @@ pub(crate) struct Roster {
     /// The role that all members must have, if the option `same_role` is set. A peer of another version may name further nodes.
     role: Option<String>,
     reports: BTreeMap<NodeId, Report>,
-    /// The nodes whose reports have changed, and are in no outbox yet.
+    /// The nodes whose reports have changed, and have not been queued in the outboxes yet.
     pub(crate) news: Vec<NodeId>,
 }
 
@@ -36,7 +36,7 @@ pub struct Report {
     version: u64,
     /// The neighbours that do not answer the node, or to which its link is stalled.
     pub(crate) suspected: Vec<NodeId>,
-    /// The other ends of its working links outside the graph.
+    /// The peers to which the node has a working link that is not part of the topology.
     pub(crate) detours: Vec<NodeId>,
 }
 

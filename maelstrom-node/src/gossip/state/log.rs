@@ -25,7 +25,7 @@ pub(crate) struct Log {
     /// The position before the first entry.
     start: Position,
     entries: VecDeque<Entry>,
-    /// The size of their deltas.
+    /// The total size of the entries' deltas, in bytes.
     bytes: usize,
     max_bytes: usize,
 }
@@ -75,13 +75,13 @@ impl Log {
         self.covers(0) && self.bytes <= bytes
     }
 
-    /// Returns the entries since a position that it covers.
+    /// Returns the entries after a position, which the log must cover.
     pub(crate) fn since(&self, position: Position) -> impl Iterator<Item = &Entry> {
         let index = usize::try_from(position - self.start).expect("it is not beyond the head");
         self.entries.range(index..)
     }
 
-    /// Adds an entry, and drops the oldest ones beyond its memory.
+    /// Adds an entry, and drops the oldest entries while the log exceeds its memory limit.
     pub(crate) fn push(&mut self, entry: Entry) {
         self.bytes += entry.delta.bytes();
         self.entries.push_back(entry);

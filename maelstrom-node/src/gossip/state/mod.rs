@@ -61,7 +61,8 @@ struct Owner {
     changes: Vec<Decoded>,
     /// The hashes of the errors that were logged.
     logged_errors: BTreeSet<u64>,
-    /// After how many changes the unwritable values are counted again. `None` if there are none.
+    /// The number of further changes after which the values that this version can't overwrite are counted again. `None` if there
+    /// are no such values.
     changes_until_count: Option<usize>,
 }
 
@@ -138,7 +139,8 @@ impl State {
         self.log.head() > before
     }
 
-    /// Returns the changes since a position that the log covers. A delta does not go back to where it came from (Enes and others).
+    /// Returns the compacted changes since a position, which the log must cover. Deltas that came from `peer` are left out, to
+    /// avoid back-propagation (Enes and others).
     pub(crate) fn changes_since(&self, position: Position, peer: Option<&Replica>) -> Vec<Delta> {
         self.store.join(self.log.since(position).filter(|entry| !entry.is_from(peer)))
     }

@@ -47,7 +47,7 @@ pub(crate) trait Replicated: Any {
     /// Returns the writes that a delta would replace.
     fn overwritten(&self, delta: &Delta) -> Vec<WriteId>;
 
-    /// Returns the stored names of the fields of the derived structs in its type.
+    /// Returns the stored names of the fields of all derived structs within the state's type.
     fn fields(&self) -> Vec<String>;
 
     /// Returns the function that decodes a delta and encodes it again.

@@ -75,7 +75,8 @@ impl Store {
         &self.view
     }
 
-    /// Merges a delta, and adds it to `changes` if the node sees a change. One that can't be decoded changes nothing.
+    /// Merges a delta, and adds it to `changes` if the state that the node reads has changed. A delta that can't be decoded
+    /// changes nothing.
     pub(crate) fn merge(
         &mut self,
         delta: &Delta,
@@ -121,7 +122,8 @@ impl Store {
         Merged { is_new: self.keep_foreign(delta), is_visible: false, fidelity: Fidelity::Lossy }
     }
 
-    /// Returns a write that a delta would replace, with the path of data in it that the node does not see.
+    /// Returns a write that `delta` would overwrite although it has data that this version does not know, with the path of that
+    /// data.
     pub(crate) fn erased_path(&self, delta: &Delta) -> Option<(WriteId, String)> {
         if !self.erasure.has_partial_writes() {
             return None;

@@ -211,7 +211,7 @@ fn authored<S>(shares: &BTreeMap<Replica, S>) -> impl Iterator<Item = (&Replica,
     shares.iter().filter(move |(replica, _)| **replica != nobody)
 }
 
-/// Keeps the greater share of a replica. Returns whether that is the given one.
+/// Stores a replica's share of a counter if it is greater than the known share. Returns whether it was stored.
 fn raise<S: Ord + Copy + Default>(shares: &mut BTreeMap<Replica, S>, replica: Replica, share: S) -> bool {
     let is_greater = share > shares.get(&replica).copied().unwrap_or_default();
     if is_greater {

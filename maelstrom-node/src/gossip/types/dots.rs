@@ -55,7 +55,8 @@ impl<K> Dots<K> {
         Some(DotRange { first: first.clone(), last_number })
     }
 
-    /// Joins a range with all that it overlaps or touches. Returns whether any of its dots is new.
+    /// Adds a range to the removed dots, and coalesces it with the ranges that it overlaps or touches. Returns whether any of its
+    /// dots is new.
     fn add_removed(&mut self, mut range: DotRange) -> bool {
         let is_known =
             self.last_range_up_to(&range.first).is_some_and(|known| range.last_number <= known.last_number);
@@ -119,12 +120,12 @@ impl<K: Ord + Clone> Dots<K> {
         ended.into_keys().cloned().collect()
     }
 
-    /// Notes an insertion. Returns whether it is neither known nor removed.
+    /// Records that `dot` has inserted `key`. Returns false if that is already known, or the dot was removed.
     pub(super) fn insert(&mut self, dot: &Dot, key: &K) -> bool {
         !self.is_removed(dot) && self.live.insert((dot.clone(), Some(key.clone())))
     }
 
-    /// Keeps the sealed update of a delta. Returns whether there is one that is neither known nor removed.
+    /// Stores a delta's sealed update, if it has one. Returns whether there is such an update that was neither known nor removed.
     pub(super) fn keep(&mut self, sealed: Option<Box<Sealed<K>>>) -> bool {
         sealed.is_some_and(|sealed| !self.is_removed(&sealed.dot) && self.sealed.insert(*sealed))
     }
@@ -196,7 +197,7 @@ impl DotRange {
         runs.map(|run| Self { first: run[0].clone(), last_number: run[run.len() - 1].number }).collect()
     }
 
-    /// Removes its dots from a map.
+    /// Removes the dots of this range from a map.
     pub(super) fn remove_from<V>(&self, map: &mut BTreeMap<Dot, V>) {
         let from_first = map.range(&self.first..).map(|(dot, _)| dot);
         let within: Vec<_> = from_first.take_while(|dot| self.contains(dot)).cloned().collect();

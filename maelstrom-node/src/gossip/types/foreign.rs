@@ -38,7 +38,8 @@ impl<D> Foreign<D> {
         Self { path: Path::new(), sealed: None, write: None, unknown_field: None }
     }
 
-    /// Reads the delta of a struct. `read` gets the name and the delta of the field, and returns `None` for an unknown one.
+    /// Reads the delta of a struct, which changes one field. `read` gets the name and the delta of that field, and returns `None`
+    /// if the field is unknown.
     pub fn in_field(json: RawJson<'_>, read: fn(&str, RawJson<'_>) -> Option<Self>) -> Self {
         let fields = parse::<BTreeMap<String, RawJson<'_>>>(json).filter(|fields| fields.len() == 1);
         let Some((field, delta)) = fields.and_then(|mut fields| fields.pop_first()) else {

@@ -38,7 +38,8 @@ pub trait Nested {
     /// Returns the effect of a delta that was made by editing a view.
     fn effect(delta: &Self::Delta) -> Effect;
 
-    /// Adds a write to a view, or `amount` to the counter that the delta leads to. Returns whether the leaf has changed.
+    /// Applies a write to this view, or adds `amount` to the counter that the delta addresses. Returns whether the leaf has
+    /// changed.
     fn show(&mut self, delta: Self::Delta, amount: i128) -> bool;
 
     /// Removes the leaf that `delta` addresses from this view. It also removes the keys on the path to that leaf, except for the
@@ -216,7 +217,7 @@ pub(super) fn path_step(key: &impl Serialize) -> String {
     step
 }
 
-/// Returns whether a write leaves nothing of an earlier one to the same leaf.
+/// Returns whether the write `later` completely overwrites `earlier`, a write to the same leaf.
 pub(crate) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool {
     let mut view = V::default();
     show(&mut view, later.clone(), 0);

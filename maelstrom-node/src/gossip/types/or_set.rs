@@ -41,9 +41,9 @@ pub struct OrSetDelta<T> {
     removed: Vec<DotRange>,
     /// The elements that the delta has removed, for `on_change`. Not serialized.
     removed_elements: Vec<T>,
-    /// Whether it removes only what an insertion has replaced. Not serialized.
+    /// Whether the delta removes only dots that an insertion has replaced. Not serialized.
     is_replacement: bool,
-    /// Whether it removes all elements, for an `AwMap` around the set. Not serialized.
+    /// Whether the delta removes all elements, for use by an `AwMap` that contains the set. Not serialized.
     is_clearing: bool,
     /// An update that this version can't read. If there is one, the other fields are empty.
     sealed: Option<Box<Sealed<T>>>,

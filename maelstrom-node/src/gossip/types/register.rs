@@ -210,7 +210,7 @@ fn is_later<T: PartialEq + Serialize + DeserializeOwned>(
     }
 }
 
-/// Returns a text of a value that is the same at all replicas.
+/// Returns the text by which values with the same stamp are compared. It is the same at all replicas.
 ///
 /// Stored registers were merged by their plain JSON, so only a value without a fixed order, such as a `HashSet`, is sorted.
 fn rank<T: Serialize + DeserializeOwned>(value: &T) -> String {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use super::TOO_OLD;
 use crate::gossip::state::log::Position;
 
-/// The fourth number in `link`. It means nothing, but peers require it.
+/// The value of the fourth number in the field `link`. It has no meaning, but peers require it.
 const UNUSED: u64 = 0;
 
 /// The link metadata that every gossip message carries.
@@ -25,7 +25,7 @@ pub struct Header {
     pub(crate) is_urgent: bool,
 }
 
-/// Why one end has a link.
+/// The reason why one end of a link keeps that link open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum LinkRole {
     /// This end always wants the link, and so greets the other after a restart.

@@ -95,9 +95,10 @@ pub struct Batch {
 /// Deltas that are merged together: the changes of an interval, or all that a repair has found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Group {
-    /// The sender's position that has to be merged first. It is 0 if the sender knows that the receiver is ready.
+    /// The position in the sender's log up to which the receiver must have merged before this group. It is 0 if the sender knows
+    /// that the receiver is ready.
     pub(crate) after: Position,
-    /// The sender's position whose whole state the receiver then has.
+    /// The position in the sender's log up to which the receiver has the whole state after merging this group.
     pub(crate) end: Position,
     /// Distinguishes this group from another with the same positions, if it has several batches.
     pub(crate) number: Number,
@@ -120,7 +121,7 @@ pub struct Question {
     pub(crate) checksum: u64,
 }
 
-/// What the receiver of a question has in its range.
+/// The answer to a question: how the receiver's deltas in the range of ids compare with the sender's.
 #[derive(Clone, Debug)]
 pub enum Answer {
     Empty,

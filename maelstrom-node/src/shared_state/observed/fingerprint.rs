@@ -102,7 +102,7 @@ impl Fingerprints {
         ulid
     }
 
-    /// Notes a reading of either clock.
+    /// Records that the node has read its monotonic clock or its wall clock.
     pub(crate) fn clock_read(&self, time: Duration) {
         let uses = &self.observation.uses;
         uses.set(StepUses { clock: true, ..uses.get() });
@@ -158,7 +158,8 @@ impl Fingerprints {
         hasher.finish()
     }
 
-    /// Returns an id for a request that follows from its content, and differs from those to which a reply can still arrive.
+    /// Returns an id for a request. The id is derived from the request's content, and differs from the ids of all requests to
+    /// which a reply can still arrive.
     pub(crate) fn request_id(&self, first: u64, to: &NodeId, payload: &str) -> u64 {
         let content = hash(&(first, to.as_str(), payload));
         let mut requests = self.requests.borrow_mut();
@@ -194,7 +195,8 @@ impl Fingerprints {
         KeptValue { fingerprints: Rc::clone(self), id, name }
     }
 
-    /// Names a [`Reply`](crate::Reply) that is made now. Unlike the name of an event, this leaves the step's own name unchanged.
+    /// Returns a hash that identifies a new [`Reply`](crate::Reply). Unlike naming an event, this leaves the step's own hash
+    /// unchanged.
     pub(crate) fn name_reply(&self) -> u64 {
         hash(&("reply", self.replies.replace(self.replies.get() + 1), self.step.get()))
     }

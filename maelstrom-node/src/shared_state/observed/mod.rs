@@ -41,7 +41,8 @@ pub(crate) struct Observed {
     pub(crate) has_read_sender: Cell<bool>,
     /// Whether a handler may have seen the name of a client, or the id of its request.
     pub(crate) may_know_clients: Cell<bool>,
-    /// Whether any step has drawn the jitter of a timer or of a backoff, for which outcomes are not tried.
+    /// Whether any step has drawn the jitter of a timer or of a backoff. The model checker does not try different outcomes for
+    /// jitter.
     pub(crate) has_drawn_jitter: Cell<bool>,
     pub(crate) skips_backoffs: Cell<bool>,
     pub(crate) is_time_frozen: Cell<bool>,
@@ -125,7 +126,7 @@ impl Runtime {
         self.fingerprints().map_or(0, |fingerprints| fingerprints.step.get())
     }
 
-    /// Returns a name for an event that is made now, which differs from those of others in the step.
+    /// Returns a hash that identifies a new event, and differs from the hashes of the step's other events.
     pub(crate) fn name_event(&self) -> u64 {
         self.mix("event");
         self.step_name()

@@ -21,7 +21,7 @@ use super::stable_hasher::hash;
 /// The time between two timers that were set in different steps for the same time. It is large enough for the
 /// driver's ticks between readings of the clock.
 const TIMER_SPACING: Duration = Duration::from_micros(1);
-/// Timers that are this near count as set for the same time.
+/// The distance within which two timers count as set for the same time.
 const SAME_TIME: Duration = Duration::from_micros(100);
 
 /// What a node has used in a step besides its input.

@@ -10,7 +10,7 @@ use std::{
 
 use crate::storage::directory::{DataFile, Directory};
 
-/// Clones are the same directory.
+/// An in-memory directory that can inject failures. Clones share the same directory.
 #[derive(Clone, Default)]
 pub(crate) struct FakeDirectory(Rc<State>);
 
@@ -30,7 +30,7 @@ struct State {
 
 type Names = BTreeMap<String, FakeFile>;
 
-/// Clones are the same file.
+/// A file in a `FakeDirectory`. Clones share the same file.
 #[derive(Clone, Default)]
 pub(crate) struct FakeFile {
     content: Rc<RefCell<Content>>,
@@ -72,9 +72,9 @@ impl Content {
 pub(crate) enum Unsynced {
     Nothing,
     All,
-    /// This many thousandths of the bytes.
+    /// This many thousandths of the unsynced bytes survive.
     Part(usize),
-    /// All bytes, but zeros after this many thousandths.
+    /// The whole length survives, but all bytes after this many thousandths are zeros.
     Zeros(usize),
 }
 

@@ -16,7 +16,7 @@ struct Node {
     stored: Stored,
     /// The longest value. With 1, a file is mostly syntax.
     value_bytes: usize,
-    /// The chances of these events before each write.
+    /// The probability of a restart before each write. `idle_steps` is the probability of a compaction step without a write.
     restarts: f64,
     idle_steps: f64,
     largest_data: usize,

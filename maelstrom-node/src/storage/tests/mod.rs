@@ -20,7 +20,7 @@ use crate::base::error::Result;
 const FILE: &str = "storage.wal";
 const NEW_FILE: &str = "storage.wal.new";
 
-/// For the tests that look at a file's lines or its length.
+/// Limits without preallocation, for the tests that look at a file's lines or its length.
 const APPENDING: Limits = Limits { growth: Growth { step_bytes: 0, max_batch_bytes: 0 }, ..Limits::USUAL };
 /// The preallocated space holds about three of the tests' batches, and the longest batches are appended.
 const TINY_GROWTH: Growth = Growth { step_bytes: 200, max_batch_bytes: 70 };

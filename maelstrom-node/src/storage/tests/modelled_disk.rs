@@ -14,14 +14,14 @@ use std::{
 use super::FILE;
 use crate::storage::directory::{DataFile, Directory};
 
-/// So small that a line has several pages, and shares some with its neighbours.
+/// The size of a page. It is so small that a line spans several pages, and shares some with its neighbours.
 const PAGE_BYTES: usize = 16;
 
 /// The directory, in the cache and on the device.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Disk {
     files: Vec<File>,
-    /// Positions in `files`.
+    /// The directory entries in the cache: for each name, an index into `files`.
     cached_names: BTreeMap<String, usize>,
     stored_names: BTreeMap<String, usize>,
     dirty_names: BTreeSet<String>,
@@ -32,7 +32,7 @@ pub(super) struct Disk {
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct File {
     cached: Vec<u8>,
-    /// What the device has, also beyond `stored_length`. The rest is zeros.
+    /// The bytes on the device, including those beyond `stored_length`. All further bytes are zeros.
     stored: Vec<u8>,
     stored_length: usize,
     dirty_pages: BTreeSet<usize>,

@@ -171,8 +171,9 @@ fn no_subset_of_unsynced_sectors_loses_a_write_or_passes_for_damage() {
     assert!(incomplete > 5_000 && with_zeros > 5_000, "{incomplete} {with_zeros}");
 }
 
-/// Runs `recover` on files that a kill or a power loss has left, and checks each disk image that a power loss during that
-/// recovery can leave. Returns the number of these images, and the number that only a start that truncates first opens.
+/// Runs `recover` on files that a kill or a power loss has left, and checks each disk image that a second crash during that
+/// recovery can leave. Returns the number of these images, and the number that are refused as damaged, which only a start that
+/// truncates first can open.
 fn check_starts(recover: impl Fn(Crashing, &wal_format::Contents, &[u8])) -> (usize, usize) {
     let (mut checked, mut refused) = (0, 0);
 

@@ -25,7 +25,7 @@ const MAX_DECLARATIONS: usize = 2048;
 /// The declared defaults within one type of value.
 #[derive(Clone, Debug, Default)]
 pub struct Defaults {
-    /// By the key of the field.
+    /// The declarations, by the JSON key of their field.
     by_key: BTreeMap<Box<str>, Vec<Declaration>>,
 }
 

@@ -40,7 +40,7 @@ thread_local! {
 /// Deserializes a text, and serializes the value again. Returns the error's text if either fails.
 pub type RoundTrip = fn(&str) -> Result<String, String>;
 
-/// The probes of a text have reached their limit.
+/// The error when the probes of a text have used up their budget, so that it is undecided whether the text has unknown data.
 pub(super) struct Undecided;
 
 /// Runs the probes of one text.
@@ -188,7 +188,7 @@ impl Sample<'_> {
         Ok(!self.has_marker(output) && !self.probe(Edit::None)?.is_some_and(is_repeatable))
     }
 
-    /// Whether the [`MARKER`] has reached an output, perhaps in another case.
+    /// Whether the [`MARKER`] appears in the output of a probe, perhaps in a different letter case.
     pub(super) fn has_marker(&self, output: &str) -> bool {
         let count = |text: &str| text.to_lowercase().matches("probe").count();
         count(output) > count(&self.output)

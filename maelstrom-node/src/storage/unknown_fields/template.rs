@@ -14,7 +14,7 @@ const MAX_TEMPLATES: usize = 4;
 struct Template {
     /// The texts between the scalars.
     literals: Vec<Box<str>>,
-    /// The number of a scalar that must not be `null`.
+    /// The index of a scalar that must not be `null` for a text to match.
     non_null: Option<usize>,
 }
 

@@ -113,7 +113,7 @@ impl<'t> Node<'t> {
         self.slot().span.clone()
     }
 
-    /// Returns its key with the quotes, or an empty text if it is not in an object.
+    /// Returns this value's key with its quotes, or an empty string if the value is not in an object.
     pub(super) fn key(self) -> &'t str {
         &self.tree.text[self.slot().key.clone()]
     }
@@ -128,7 +128,7 @@ impl<'t> Node<'t> {
         }
     }
 
-    /// Returns the number of its fields or elements.
+    /// Returns the number of this value's fields or elements.
     pub(super) fn len(self) -> usize {
         self.slot().children
     }
@@ -145,7 +145,7 @@ impl<'t> Node<'t> {
         (self.index > 0).then(|| self.at(self.slot().parent))
     }
 
-    /// Returns itself, and then the values around it.
+    /// Returns this value, and then the values that enclose it, innermost first.
     pub(super) fn ancestors(self) -> impl Iterator<Item = Self> {
         iter::successors(Some(self), |node| node.parent())
     }
@@ -159,7 +159,7 @@ impl<'t> Node<'t> {
         Fields { object: self, next: self.index + 1, by_key: BTreeMap::new() }
     }
 
-    /// Returns its path within the value that begins at this offset.
+    /// Returns this value's path, relative to the enclosing value that begins at `offset`.
     pub(super) fn path_from(self, offset: usize) -> String {
         let within: Vec<_> =
             self.ancestors().take_while(|node| node.index > 0 && node.span().start > offset).collect();

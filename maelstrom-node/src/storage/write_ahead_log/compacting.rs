@@ -23,9 +23,10 @@ use crate::{
     },
 };
 
-/// Returns the length beyond which a file with so much data is compacted.
+/// Returns the file length beyond which a file with `data_bytes` of data is compacted.
 ///
-/// That is twice the data. A small file may grow to four times, since there the syncs of a compaction cost more than its bytes.
+/// That is twice the size of the data. A small file may grow to four times that size, since the syncs of its compaction cost more
+/// than writing its bytes.
 fn longest_file(data_bytes: u64, limits: Limits) -> u64 {
     let allowance = limits.allowance_bytes.min(2 * data_bytes);
     limits.min_file_bytes.max(2 * data_bytes + allowance)
@@ -101,7 +102,8 @@ impl<D: Directory> WriteAheadLog<D> {
         Compaction::resume(copy, file, &header, checkpoint, backlog, self.limits.step_bytes).ok()?
     }
 
-    /// Gives up the compaction, if there is one, and waits until all removed files are freed. Returns whether there was any such file.
+    /// Frees disk space: abandons the compaction, if there is one, and waits until the space of all removed files is freed.
+    /// Returns whether there was anything to free.
     pub(super) fn free_space(&mut self, cause: &Error, file_length: u64) -> bool {
         let was_compacting = self.is_compacting();
         if was_compacting {

@@ -19,7 +19,8 @@ struct Incarnation<T: Merge> {
     log: Vec<T::Delta>,
 }
 
-/// Runs one history. Returns what each replica has merged, and a sample of all deltas.
+/// Simulates one random history of edits, deliveries and restarts. Returns the sequence of deltas that each replica has merged,
+/// and a sample of all deltas.
 pub(super) fn sequences<T: Merge>(
     edit: &mut impl FnMut(Edit<'_, T>, &mut ChaCha8Rng),
     rng: &mut ChaCha8Rng,

@@ -114,7 +114,7 @@ impl<K, D> AwMapDelta<K, D> {
 }
 
 impl<'j> Outline<'j> {
-    /// Reads a delta that has an update and nothing else.
+    /// Parses the outline of a delta. Returns `None` unless the delta has an update and nothing else.
     pub(super) fn read(json: RawJson<'j>) -> Option<Self> {
         let ([], (key, dot, delta, tally), ()) = parse::<(NoRemovals, _, ())>(json)?;
         Some(Self { key, dot, delta, tally })

@@ -63,7 +63,7 @@ pub struct OrMapDelta<K, D> {
     removed: Vec<DotRange>,
     /// The keys that the delta has removed, for `on_change`. Not serialized.
     removed_keys: Vec<K>,
-    /// Whether it removes all keys, for an `AwMap` around this map. Not serialized.
+    /// Whether the delta removes all keys, for use by an `AwMap` that contains this map. Not serialized.
     is_clearing: bool,
     /// An update that this version can't read. If there is one, the other fields are empty.
     sealed: Option<Box<Sealed<K>>>,
@@ -342,7 +342,7 @@ impl<V: Merge> Entries<V> {
     }
 }
 
-/// Leaves out the merge, which follows from the entries.
+/// Formats the entries without their merged value, which can be derived from them.
 impl<V: fmt::Debug> fmt::Debug for Entries<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.by_dot.is_empty() { self.value().fmt(f) } else { self.by_dot.fmt(f) }

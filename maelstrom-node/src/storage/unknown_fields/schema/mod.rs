@@ -34,9 +34,9 @@ const NESTED_PROBE: &str = r#"[{"?":[[]]}]"#;
 pub struct Schema {
     round_trip: RoundTrip,
     classes: Vec<Class>,
-    /// The keys of all tags that it has found.
+    /// The JSON keys of all enum tags that the probes have found.
     pub(super) tag_keys: BTreeSet<Box<str>>,
-    /// Texts whose defaults are all declared.
+    /// The templates of texts whose defaults are all declared.
     pub(super) declared: Templates,
     /// Texts with an unknown field that has no declared default.
     pub(super) with_unknown: Templates,

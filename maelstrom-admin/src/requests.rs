@@ -12,8 +12,8 @@ use crate::stored::LogId;
 pub struct GetStatus {}
 
 impl GetStatus {
-    /// A host adds this field once after it has stood still itself. A member can't distinguish such a freeze
-    /// from a slow handler.
+    /// The name of a field that a host adds to one request after the host itself was frozen. A member can't distinguish such a
+    /// freeze from a slow handler.
     pub const AFTER_FREEZE: &str = "after_freeze";
 }
 
@@ -39,7 +39,7 @@ pub struct BootstrapOptions {
 }
 
 impl BootstrapOptions {
-    /// Returns the origin, if it is known. An empty cluster is its own.
+    /// Returns the origin, if it is known. A cluster that is not restored from a backup is its own origin.
     pub fn known_origin(&self) -> Option<u64> {
         self.origin.or(self.backup.is_none().then_some(self.generation))
     }
@@ -106,7 +106,7 @@ pub struct Extent {
     pub term: u64,
     /// The index of that entry.
     pub index: u64,
-    /// The number of batches at the end whose commit is not on its disk.
+    /// The number of batches at the end of the log that the member's disk does not record as committed.
     pub unconfirmed_batches: u64,
     /// Whether it has other writes than its leader.
     pub has_diverged: bool,

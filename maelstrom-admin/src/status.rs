@@ -47,12 +47,12 @@ pub struct Status {
     pub votes: Votes,
 }
 
-/// The votes as a member knows them. They belong to disks, so a member that has lost its disk has a new id.
+/// The voters as a member knows them. Votes belong to disks, so a member that has lost its disk has a new id.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Votes {
     /// The id of its own disk.
     pub own: u64,
-    /// To lead, it needs a majority of each of these sets. There are two during a change.
+    /// The sets of voters. A leader needs a majority of each. There are two sets during a membership change.
     pub voters: Vec<BTreeSet<u64>>,
 }
 
@@ -123,7 +123,7 @@ pub struct Seat {
     pub lag: Option<u64>,
 }
 
-/// What a member waits for before it trusts its disk. Its text is a sentence without the subject.
+/// What a member waits for before it trusts its disk. It is displayed as a sentence whose subject, the member, is left out.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Recovery {
     /// The members that it has to hear from. If there are none, it only has to catch up.

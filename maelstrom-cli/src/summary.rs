@@ -26,7 +26,8 @@ use crate::{
 /// The number of lines with the same label; the results have all.
 const MAX_ROWS: usize = 8;
 
-/// The options for a longer diagnosis that a summary may suggest: its command takes them, and they would change something.
+/// The options for a longer diagnosis that a summary may suggest. They are those that the command accepts, and that would make a
+/// difference.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Suggestions {
     None,
@@ -251,7 +252,7 @@ impl Lines {
         self.add(label, text.lines().map(|line| style.prose(&printable(line))));
     }
 
-    /// Adds a command or a path, which readers copy.
+    /// Adds a labelled row with a command or a path. It is not styled, since readers copy it.
     pub(super) fn verbatim(&mut self, label: &str, text: &str) {
         self.add(label, text.lines().map(printable));
     }

@@ -16,7 +16,8 @@ const KINDS: [(DiagnosticKind, &str); 4] = [
     (DiagnosticKind::LostAcknowledgement, "lost-acknowledgement"),
 ];
 
-/// For each kind, its first text and the number of runs that have it. A warning without such a kind stands for itself.
+/// The warnings of several runs: for each kind, its first text and the number of runs that have it. A warning without such a kind
+/// is keyed by its own text.
 #[derive(Default)]
 pub(crate) struct WarningList(BTreeMap<String, (String, usize)>);
 

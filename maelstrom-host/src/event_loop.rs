@@ -11,8 +11,8 @@ pub(crate) fn runtime() -> io::Result<LocalRuntime> {
     Builder::new_current_thread().enable_all().build_local(LocalOptions::default())
 }
 
-/// Runs a loop as a task, until this future is dropped. Before tokio polls the future of `block_on` again, it asks the system for
-/// events. A task needs no such call.
+/// Runs `work` as a local task, until this future is dropped. That saves system calls: tokio polls the system for events before
+/// each poll of the future of `block_on`, but not before each poll of a task.
 pub(crate) async fn as_task<T: 'static>(work: impl Future<Output = T> + 'static) -> T {
     let mut task = JoinSet::new();
     task.spawn_local(work);

@@ -21,7 +21,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::{keepalive::Keepalive, options::Options};
 
-/// The library reconnects after three times this without a whole message. [`Keepalive`] notices a silent server sooner.
+/// The ping interval of the NATS library, which reconnects after three intervals without a whole message. [`Keepalive`] notices a
+/// silent server sooner.
 const LIBRARY_PING_INTERVAL: Duration = Duration::from_secs(5);
 /// The time for the handshake with one server, which takes four round trips with TLS.
 pub(crate) const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
@@ -138,7 +139,7 @@ impl Connection {
         self.client.server_info().headers
     }
 
-    /// Goes on with the next server, unless this one knows of no other that runs.
+    /// Reconnects to the next server, unless the current server knows of no other that runs.
     pub(crate) async fn leave_server(&self) {
         if !self.client.server_info().connect_urls.is_empty() {
             self.keepalive.reconnect().await;
@@ -150,7 +151,7 @@ impl Connection {
         matches!(timeout(RECONNECT_PAUSE, self.client.server_pool()).await, Ok(Ok(servers)) if servers.len() > 1)
     }
 
-    /// Goes on with the next server.
+    /// Reconnects to the next server.
     pub(crate) async fn reconnect(&self) {
         self.keepalive.reconnect().await;
     }

@@ -27,7 +27,7 @@ pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(250);
 const MAX_SILENT_INTERVALS: usize = 6;
 /// The further intervals that the first ping of a connection gets for its round trip.
 const FIRST_PING_INTERVALS: usize = 8;
-/// What the slowest supported link sends in an interval.
+/// The number of bytes that the slowest supported link sends in one ping interval.
 const BYTES_PER_INTERVAL: usize = 100_000;
 
 pub(crate) struct Keepalive {
@@ -49,7 +49,7 @@ impl Keepalive {
         Ok(keepalive)
     }
 
-    /// Allows for a message that the next ping has to wait behind.
+    /// Extends the grace period for a sent message of this size, since the next ping has to wait behind it.
     pub(crate) fn note_sent(&self, bytes: usize) {
         self.grace.fetch_max(bytes / BYTES_PER_INTERVAL, Relaxed);
     }

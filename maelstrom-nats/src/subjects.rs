@@ -14,7 +14,8 @@
 use maelstrom::Result;
 use maelstrom_host::__private::{is_inbox, is_printable, service_name};
 
-/// The inboxes of hosts and operators begin with this. A client in their account could otherwise have its reply sent to one.
+/// The prefix of the inboxes of hosts and operators. It is reserved, since a client in their account could otherwise have its
+/// reply sent to such an inbox.
 const RESERVED_INBOX: &str = "_INBOX.$reserved-";
 
 /// The type of a request that any one host answers with its status. Our client asks on `hosts` instead.
@@ -69,7 +70,7 @@ impl Subjects {
         subject.strip_prefix("request.").or_else(|| Some(subject.strip_prefix("direct.")?.split_once('.')?.1))
     }
 
-    /// Returns a subject as a permission names it. The id of a host is random, so there it is a wildcard.
+    /// Returns a subject in the form that a permission uses: the random id of a host is replaced by a wildcard.
     pub(crate) fn for_any_host(&self, subject: &str) -> String {
         let direct =
             subject.strip_prefix(&self.prefix).and_then(|rest| rest.strip_prefix("direct.")?.split_once('.'));

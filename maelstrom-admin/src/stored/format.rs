@@ -22,13 +22,14 @@ pub const LOG: &str = "$replicated/log";
 /// The greatest size of the records of one entry.
 pub const MAX_BATCH_BYTES: usize = 48 << 20;
 
-/// Names a disk, and is drawn when that is first used. So a node that has lost its disk can't pass for the voter that it was.
+/// The id of a member's disk, which is drawn when the disk is first used. So a node that has lost its disk can't be mistaken for
+/// the voter that it was.
 pub type MemberId = u64;
 
-/// Names one life of the service. It is the index of its [`Command::Begin`].
+/// The id of one instance of the service, from its start at a leader to its end. It is the log index of its [`Command::Begin`].
 pub type InstanceId = u64;
 
-/// A term, and a member that stands in it. A later election has a greater one.
+/// A term, and a member that is a candidate or the leader in it. A later election has a greater id.
 pub type LeaderId = (u64, MemberId);
 
 pub type Raw = OwnedJson;
@@ -38,12 +39,12 @@ pub type Raw = OwnedJson;
 pub struct Cluster {
     pub id: u64,
     pub founders: BTreeMap<MemberId, NodeId>,
-    /// `None` if its nodes have bootstrapped it by themselves, as in a test.
+    /// The options of the bootstrap. `None` if the nodes have bootstrapped the cluster by themselves, as in a test.
     #[serde(rename = "charter")]
     pub options: Option<BootstrapOptions>,
 }
 
-/// A place in the log. Several members can stand in one term, so the leader is a part of it.
+/// The id of a log entry. It includes the leader, since several members can stand for election in one term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogId {
     pub term: u64,
@@ -130,7 +131,7 @@ pub struct Header {
     /// The last [`Command::Begin`], and the number of batches since.
     pub begun: Option<LogId>,
     pub batches: u64,
-    /// From the [seals](Seal) of this instance's first batch, and of the last batch.
+    /// The nonce from the [seal](Seal) of this instance's first batch. The checksum below is from the seal of the last batch.
     pub nonce: Option<u32>,
     pub checksum: Option<u32>,
     /// The latest of the earlier instances.
@@ -183,7 +184,7 @@ impl Members {
         ids.iter().filter_map(|id| self.names.get(id)).map(NodeId::from)
     }
 
-    /// Returns the latest voters that have another name.
+    /// Returns the latest set of voters, without those that have this name.
     pub fn voters_without(&self, name: &str) -> BTreeSet<MemberId> {
         self.voters.last().into_iter().flatten().copied().filter(|id| self.names[id] != name).collect()
     }

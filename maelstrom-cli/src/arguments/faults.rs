@@ -13,7 +13,7 @@ use maelstrom_workbench::{
 
 use super::{ArgErrors, Test, plan::seconds};
 
-/// The interval of a fault that a test has, and one of its runs lacks.
+/// The interval with which `--nemesis` names a fault that the test has, but that this run does not inject.
 pub(super) const NEVER: &str = "never";
 
 /// A list of faults.

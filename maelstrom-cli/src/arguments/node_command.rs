@@ -34,12 +34,12 @@ impl NodeCommand {
         Ok(Self { option, path: in_home(path), arguments: arguments.to_vec() })
     }
 
-    /// Returns its absolute path. The error says how to correct it.
+    /// Returns the program's absolute path. The error says how to correct the path.
     pub(crate) fn find(&self) -> io::Result<PathBuf> {
         program::find_for(self.option, &self.path)
     }
 
-    /// Returns it for the library, to be started from this path.
+    /// Returns the command as the library's `NodeProgram`, to be started from this path.
     pub(super) fn at(&self, path: PathBuf) -> NodeProgram {
         NodeProgram::new(path).arguments(&self.arguments).named(self.to_string())
     }

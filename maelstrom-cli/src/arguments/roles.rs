@@ -30,7 +30,7 @@ struct Role {
     name: String,
     is_of_bin: bool,
     spare_nodes: Vec<String>,
-    /// Oldest first.
+    /// The versions of the role's program, oldest first.
     versions: Vec<NodeCommand>,
 }
 

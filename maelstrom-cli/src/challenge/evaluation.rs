@@ -150,7 +150,7 @@ struct Quantity {
     digits: usize,
     /// What the difference to the bound is called.
     excess: &'static str,
-    /// How much of it a busy machine may have added.
+    /// How much of the measured value a busy machine may have caused.
     leeway: f64,
 }
 
@@ -198,7 +198,8 @@ impl Quantity {
     }
 }
 
-/// Assesses a log by itself, and says of a miss which comparison could still pass.
+/// Assesses a log's messages per operation against the absolute bound. If it misses the bound, the remark says how to pass by
+/// comparison with another program.
 fn few_messages(messages: Option<f64>, challenge: &str) -> Assessment {
     let mut assessment = MESSAGES.below(messages, EFFICIENT_BELOW);
 

@@ -60,7 +60,7 @@ pub(crate) struct OpenHistory {
 
 pub(crate) struct CheckedHistory {
     pub(crate) result: CheckResult,
-    /// All that the verdict rests on besides the history and the options.
+    /// The assumptions that the verdict rests on, besides the history and the options.
     pub(crate) assumptions: Vec<String>,
 }
 
@@ -145,7 +145,7 @@ impl OpenHistory {
         Ok(CheckedHistory { result, assumptions })
     }
 
-    /// Checks it, and returns also its report, whose links work from the path `report`.
+    /// Checks the history, and also returns its report, whose links work from the path `report`.
     pub(crate) fn check_with_report(self, report: &Path) -> Result<(CheckedHistory, ReportPage), Failure> {
         // The check consumes the history.
         let (history, unit) = self.file.timeline();

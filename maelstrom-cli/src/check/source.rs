@@ -16,7 +16,7 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    /// Looks for a name here, and then below the store.
+    /// Finds what a name refers to: first as a path from the current directory, and then below the store.
     pub(crate) fn find(name: &Path, store: &Path, options: &HistoryOptions) -> Result<Self, Failure> {
         // A pipe is neither a file nor a folder.
         if name == Path::new("-") || name.exists() && !name.is_dir() {

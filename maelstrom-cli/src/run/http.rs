@@ -14,7 +14,8 @@ use maelstrom_workbench::__private::{
 use super::{gateway::Gateway, status};
 use crate::{arguments::command_line::quoted, style::warn};
 
-/// Connections that are served at the same time, and so requests that wait for replies. Long polls have to leave one for their write.
+/// The maximum number of concurrent connections, and so of requests that wait for replies. It is high, since long polls have to
+/// leave a connection for the write that they wait for.
 const MAX_CONNECTIONS: usize = 8_192;
 /// How long a connection may be idle, and how long a request may take to arrive.
 const TIMEOUT: Duration = Duration::from_secs(30);

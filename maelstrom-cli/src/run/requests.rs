@@ -17,7 +17,8 @@ use super::LiveRun;
 
 const MAX_OPENAPI_MIB: u64 = 16;
 
-/// The requests of all nodes. Each writes a file when it starts, and may have been rebuilt before a restart.
+/// The requests that the nodes have declared. Each node writes them to a file when it starts, and may have been rebuilt before a
+/// restart.
 pub(super) struct Requests {
     folder: PathBuf,
     known: Mutex<BTreeMap<String, KnownFile>>,
@@ -25,7 +26,7 @@ pub(super) struct Requests {
 
 #[derive(Default)]
 struct KnownFile {
-    /// The time of its last change, and its length.
+    /// The file's modification time and length.
     version: Option<(SystemTime, u64)>,
     requests: Arc<[Declared]>,
 }
@@ -44,7 +45,7 @@ pub(super) struct Declared {
     pub(super) takes_mark: bool,
 }
 
-/// A name, unless the field is flattened, and a type of Rust.
+/// A request field's name (`None` if the field is flattened), and its Rust type.
 type Field = (Option<String>, String);
 
 /// A request to try.

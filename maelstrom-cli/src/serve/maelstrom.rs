@@ -21,7 +21,7 @@ pub(super) const FILES: [&str; 7] =
 pub(super) const HISTORY: &str = "history.edn";
 pub(super) const RESULTS: &str = "results.edn";
 
-/// The end of the results that is read, in bytes.
+/// The number of bytes that are read from the end of the results.
 const TAIL: i64 = 256;
 
 /// Checks the run of a path such as `/broadcast/latest/report.html`, and returns its report. Fails if there is no such run.

@@ -27,7 +27,7 @@ use super::{
     output,
 };
 
-/// Connections that are served at the same time. Each has a thread and up to two open files.
+/// The maximum number of concurrent connections. Each has a thread and up to two open files.
 const MAX_CONNECTIONS: usize = 256;
 /// How long a client may send or read nothing.
 const TIMEOUT: Duration = Duration::from_secs(30);

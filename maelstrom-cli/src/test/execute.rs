@@ -41,7 +41,7 @@ pub(crate) struct Outcome {
 }
 
 impl Outcome {
-    /// Stores the one of many runs in real time that has failed.
+    /// Stores a failed run, one of many in real time, from its draft, and returns its outcome.
     pub(crate) fn of_draft(plan: &Plan, draft: Draft, record: process::Outcome) -> Self {
         let process::Outcome { mut run, crashes, .. } = record;
         let store = draft.store(&mut run, plan);

@@ -10,7 +10,7 @@ use crate::arguments::{NodeCommand, Test};
 #[derive(Clone, Copy)]
 pub(crate) struct Feature {
     name: &'static str,
-    /// What to do with another program.
+    /// The advice for a program that does not support lock step.
     instead: &'static str,
 }
 
@@ -58,7 +58,7 @@ pub(super) fn require_for(test: &Test, feature: Feature) -> io::Result<()> {
     test.commands().try_for_each(|command| require(&command, feature))
 }
 
-/// Returns the part of a simulated test that its user would have to give up.
+/// Returns the feature of a simulated test that needs lock step: the fault `clock` if the test has it, and otherwise `--simulate`.
 pub(super) fn of_simulation(test: &Test) -> Feature {
     let mut faults = test.options.nemesis.last().into_iter().flat_map(|list| list.split([',', '=', ':']));
     if faults.any(|name| name.trim() == "clock") { CLOCK } else { SIMULATE }

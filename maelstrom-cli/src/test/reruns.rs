@@ -17,7 +17,7 @@ use maelstrom_workbench::{
 use super::execute::simulate;
 use crate::{arguments::Plan, style::say, summary::printable};
 
-/// The size of the journal that a run keeps in memory, in bytes.
+/// The maximum size of the journal that a run keeps in memory, in bytes.
 const MAX_JOURNAL_BYTES: usize = 32 << 20;
 
 /// A run that has ended, with what it takes to repeat it.
@@ -35,7 +35,7 @@ pub(crate) struct Transcribed {
 struct SpareJournal(Mutex<(Vec<Event>, usize)>);
 
 impl Transcribed {
-    /// Simulates one of many runs. It has its journal, unless that is long.
+    /// Simulates one of many runs. The result includes the journal, unless that is too long.
     pub(crate) fn simulate(
         plan: &Plan,
         stderr: fn() -> Stdio,

@@ -64,7 +64,8 @@ pub(super) fn loss(store: &Store, error: &io::Error) -> Diagnostic {
     Diagnostic::remark(format!("{}: the run can't be stored whole ({error})", store.path().display()))
 }
 
-/// Writes and removes a file in a folder, or in the one in which it would be created. A search that passes leaves no store.
+/// Tests writing by creating and removing a file in a folder, or in its nearest existing ancestor. The folder is not created,
+/// since a search that passes should leave no store.
 fn try_writing(folder: &Path) -> io::Result<()> {
     let existing = folder.ancestors().find(|path| path.symlink_metadata().is_ok()).unwrap_or(Path::new("."));
     let path = existing.join(format!(".maelstrom-trial-{}", process::id()));

@@ -102,7 +102,7 @@ impl KnownHosts {
         silent
     }
 
-    /// Returns the host for the next attempt. A follower would have to forward it, so the leader goes first.
+    /// Returns the host for the next attempt. The leader is preferred, since a follower would have to forward the attempt.
     pub(super) fn best(&self, now: Duration) -> Option<&HostStatus> {
         let open = || self.known.values().filter(|host| host.is_open(now)).map(|host| &host.status);
         let has_leader = open().any(|status| status.leads);
@@ -158,7 +158,8 @@ impl KnownHosts {
         Ok(())
     }
 
-    /// Fails if a request over HTTP has a field that its handler does not know. Unless the service is replicated, any node may get it.
+    /// Fails if a request over HTTP has a field that its handler does not know. It is checked against each node that may get it,
+    /// which is any node unless the service is replicated.
     pub(super) fn check_fields(&self, request: &RawPayload<'_>) -> Result<()> {
         self.known_fields()
             .filter_map(|fields| fields.get(request.kind()))

@@ -44,7 +44,7 @@ use crate::transport::{
 const PROBE_TIME: Duration = Duration::from_secs(3);
 /// The timeout of a request for the OpenAPI document. The document may be long, and the link slow.
 const OPENAPI_TIME: Duration = Duration::from_secs(15);
-/// The field that [`Verbatim`] adds.
+/// The name of the field that [`Verbatim`] adds.
 const VERBATIM: &str = "$verbatim";
 
 /// The client through which the gateway makes untyped JSON calls. Its queue is unbounded, so the caller has
@@ -75,10 +75,10 @@ pub(crate) enum Finding {
     NoHostReady(Error),
 }
 
-/// An error reply with its own JSON in a further field, because an [`Error`] rounds large numbers.
+/// Serializes an error reply with its own JSON text in an extra field, because an [`Error`] rounds large numbers.
 pub(super) struct Verbatim<'p, 'm>(pub(super) &'p RawPayload<'m>);
 
-/// An error reply as its handler has made it.
+/// Serializes an error reply as its handler has made it, without the marker field `FROM_HANDLER`.
 pub(super) struct Unmarked<'p, 'm>(pub(super) &'p RawPayload<'m>);
 
 impl RawClient {
@@ -88,7 +88,7 @@ impl RawClient {
         Ok(Self { jobs: Caller::start(Mode::Raw, connect).await?, is_outage_long: Arc::default() })
     }
 
-    /// Dropping the future ends the call. `reservation` is kept until the client's thread has dropped the
+    /// Calls the service. Dropping the future ends the call. `reservation` is kept until the client's thread has dropped the
     /// request too.
     pub(crate) async fn call(&self, request: RawRequest, reservation: impl Send + 'static) -> Answer {
         let is_outage_long = Arc::clone(&self.is_outage_long);

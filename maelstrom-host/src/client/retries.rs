@@ -37,9 +37,9 @@ pub(super) struct Retries {
     /// Whether the node has answered a follow-up by saying that it does not know the key.
     is_key_unknown: bool,
     sent: usize,
-    /// The attempts without an answer, apart from follow-ups, which have no effect.
+    /// The number of unanswered attempts. Follow-ups are not counted, since they have no effect.
     open: usize,
-    /// Whether an attempt has ended without saying that it had no effect.
+    /// Whether an attempt has ended with an indefinite error, so that it may have taken effect.
     may_have_happened: bool,
     last_error: Option<Error>,
 }

@@ -12,7 +12,7 @@ use x509_parser::{
     x509::{AttributeTypeAndValue, X509Name},
 };
 
-/// The DNS name in each member's certificate. No address is in there, so a member can move.
+/// The DNS name in each member's certificate. Certificates contain no real address, so that a member can move.
 pub(crate) const MEMBER_NAME: &str = "member.maelstrom.invalid";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub(crate) struct Certificate {
     pub(crate) der: CertificateDer<'static>,
     pub(crate) holder: Holder,
     pub(crate) expiry: SystemTime,
-    /// The name of its authority.
+    /// The name of the certificate authority that has issued it.
     pub(crate) issuer: String,
 }
 

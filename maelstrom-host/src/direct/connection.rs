@@ -35,7 +35,7 @@ const TICK: Duration = Duration::from_secs(1);
 /// The number of ticks without a received byte after which a connection ends. Counting ticks keeps a short stall of this side from
 /// being blamed on the other.
 const SILENT_TICKS: u32 = 5;
-/// The longest wait for the other side to read.
+/// How long a frame may wait in the queue, and how long a write may wait for the other side to read.
 const MAX_DELAY: Duration = Duration::from_secs(20);
 /// A longer payload is *long*. It is written in pieces of this size.
 pub(super) const SHORT_BYTES: usize = 64 << 10;
@@ -102,7 +102,8 @@ impl<T> Queue<T> {
         (Arc::new(Self { frames, budget: Budget::new(max_bytes), turn: Mutex::new(()) }), received)
     }
 
-    /// Lets one busy connection go on in each round of the runtime. A heartbeat would otherwise wait for all of them.
+    /// Waits for this connection's turn. Only one busy connection goes on in each round of the runtime's scheduler, since a
+    /// heartbeat would otherwise wait for all of them.
     async fn wait_for_turn(&self) {
         let _turn = self.turn.lock().await;
         yield_now().await;

@@ -103,7 +103,8 @@ impl ConnectionTable {
         backlog
     }
 
-    /// Closes the fullest connections of clients and of other members' gateways, until the rest is within the limit.
+    /// Closes the connections of clients and of other members' gateways that hold the most memory, until the rest is within the
+    /// limit.
     pub(super) fn limit_memory(&mut self) {
         let remote = self.for_requests().filter(|(_, accepted)| accepted.peer.is_some());
         let mut sizes: Vec<_> =

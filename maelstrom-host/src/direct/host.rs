@@ -44,9 +44,9 @@ use crate::{
 const FIRST_CONTACT_TIME: Duration = Duration::from_secs(1);
 /// How long a stopping host refuses the requests that are still on their way.
 const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
-/// The number of different causes that one outage of a link logs.
+/// The maximum number of different causes that are logged during one outage of a link.
 const MAX_LOGGED_CAUSES: usize = 8;
-/// The backlog is measured after this amount of replies, since that visits every connection.
+/// The number of reply bytes after which the backlog is measured again. Measuring is costly, since it visits every connection.
 const BYTES_PER_MEASUREMENT: usize = 1 << 20;
 
 pub(crate) struct Transport {

@@ -29,7 +29,8 @@ use super::{
 /// The timeout for connecting. TCP's own retries become rare, so they would be slow to notice that a partition has ended.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
-/// A client pauses longer after this many failures in a row. There may be thousands, and each attempt can cost a host a signature.
+/// The number of failed attempts in a row after which a client pauses longer. There may be thousands of clients, and each attempt
+/// can cost a host a signature.
 const QUICK_ATTEMPTS: u32 = 50;
 /// The pause between a client's attempts to connect after `QUICK_ATTEMPTS` failures, and the pause after any failure that an
 /// operator has to fix.
@@ -57,7 +58,7 @@ struct Established {
     remote: Option<Remote>,
 }
 
-/// What a connection over the network was made with.
+/// The address and the certificates with which a network connection was made.
 struct Remote {
     address: Address,
     own: Certificate,
@@ -199,7 +200,7 @@ impl Link {
         Ok(next)
     }
 
-    /// Connects again once the folder has changed, or the other side's certificate is no longer valid.
+    /// Returns a replacement connection, once the credentials have changed, or the peer's certificate is no longer valid.
     async fn successor(&self, remote: Option<&Remote>) -> Result<Established> {
         let Some(Remote { address, own, peer }) = remote else { return pending().await };
         let is_current =

@@ -10,7 +10,7 @@ use maelstrom::{Error, NodeId, Result};
 
 use crate::transport::names::check_id;
 
-/// The limit of a name in a certificate.
+/// The maximum length of a name in a certificate.
 const MAX_NAME_BYTES: usize = 64;
 
 /// The members of a service and their addresses. The given order is preserved, since a node's data may depend
@@ -109,7 +109,8 @@ impl fmt::Display for Members {
 }
 
 impl Address {
-    /// Returns its IP address, if that is one of loopback. No name is looked up, since many machines resolve their own to loopback.
+    /// Returns the IP address if it is a loopback address. No name is looked up, since many machines resolve their own name to
+    /// loopback.
     pub(crate) fn loopback(&self) -> Option<IpAddr> {
         let ip =
             if self.host == "localhost" { Ipv4Addr::LOCALHOST.into() } else { self.host.parse().ok()? };

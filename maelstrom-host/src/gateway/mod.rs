@@ -151,7 +151,8 @@ impl Socket {
 }
 
 impl Gateway {
-    /// Waits for the service, since machines start in any order. Then it watches the client, which reconnects by itself.
+    /// Connects to the service, and retries until it is there, since machines start in any order. Then monitors the client, which
+    /// reconnects by itself.
     async fn connect<T: ClientTransport, F: Future<Output = Result<T>>>(
         &self,
         service: &str,

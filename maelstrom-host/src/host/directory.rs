@@ -37,7 +37,7 @@ type FileId = (u64, u64);
 pub(super) struct Directory {
     path: PathBuf,
     storage: Storage,
-    /// The latest update of the host's files. It syncs, so it has a thread.
+    /// The latest update of the host's files. It runs on a blocking thread, since it syncs to disk.
     update: Option<Update>,
     /// When the disk's lack of space is logged next, if it lasts until then.
     warning_due: Option<Instant>,
@@ -48,7 +48,7 @@ enum Storage {
     Seen {
         /// An open handle to the directory. It keeps the system from reusing the inode number for a new directory.
         directory: File,
-        /// The file that the node writes to, and whether another has taken its name.
+        /// The file that the node writes to. `is_replaced` says whether another file has taken its name.
         file: FileId,
         is_replaced: bool,
     },
@@ -139,7 +139,7 @@ impl Directory {
         }
     }
 
-    /// Follows the storage of a running node.
+    /// Tracks which storage file the running node uses, in order to detect that the file is replaced.
     pub(super) fn watch(&mut self, node: Pid) {
         let Some(found) = file_id(self.path.join(STORAGE).metadata()) else { return };
 

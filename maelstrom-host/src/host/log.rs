@@ -22,7 +22,8 @@ pub struct RateLimitedLog {
     recent: Vec<(String, Instant)>,
 }
 
-/// Passes on a line of the node. Our runtime begins it with the time of day, which would then be there twice.
+/// Logs a line of the node, without colour codes. It also removes the time of day with which our runtime begins a line, since the
+/// log has its own.
 pub(super) async fn log_of_node(line: &str) {
     const TIME: &[u8] = b"00:00:00.000000 ";
 

@@ -118,7 +118,7 @@ struct Supervisor<T> {
     neighbours: Neighbours,
     outsiders: Outsiders,
     converter: Converter,
-    /// When the first and the latest status poll have left.
+    /// When the first and the latest status poll were sent.
     status_polls: Option<(Instant, Instant)>,
     /// The time of the latest event, measured by [`uptime`].
     last_event: Duration,

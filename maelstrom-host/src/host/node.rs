@@ -45,7 +45,8 @@ const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// How long the node has to run for the pause before a restart to be reset.
 const STEADY_LIFE: Duration = Duration::from_secs(10);
-/// A member that has not answered its host for this long, times its slowdown, is stuck.
+/// How long a member may leave its host's status request unanswered before it counts as stuck. The time is multiplied by the
+/// member's slowdown factor.
 const STUCK_TIME: Duration = Duration::from_secs(2);
 
 /// Whether each type that clients can send is one-way.
@@ -62,7 +63,7 @@ pub(super) struct Node {
     pub(super) starts: u64,
     /// Whether the node's last process ended before it accepted `init`.
     has_failed_to_start: bool,
-    /// When the node is to be restarted. `None` until its first process has ended.
+    /// When the node is to be restarted. `None` until the first restart is scheduled.
     restart_at: Option<Instant>,
     pause: Duration,
     crashes: Crashes,
@@ -73,7 +74,7 @@ pub(super) struct Node {
 /// What a node has said of its OpenAPI document.
 pub(super) enum OpenApi {
     OnRequest,
-    /// A node usually gives its document at its start, if it has one.
+    /// The document that the node has sent at its start, if it has one. This is the usual case.
     Given(Option<String>),
 }
 

@@ -13,7 +13,7 @@ use crate::transport::budget::{Budget, Reservation};
 /// The time within which an ordinary request gets its reply. An older request is a long poll, or a one-way message, which gets no
 /// reply. A stopping host waits for neither.
 const USUAL_TIME: Duration = Duration::from_secs(10);
-/// A request is forgotten after this time, so it gets no error if the node ends. A later reply is still delivered.
+/// How long an open request is tracked. After this time it gets no error if the node ends, but a late reply is still delivered.
 const MEMORY: Duration = Duration::from_secs(120);
 /// The number of open requests above which requests are forgotten after only [`USUAL_TIME`].
 const MAX_LONG_REQUESTS: usize = 100_000;

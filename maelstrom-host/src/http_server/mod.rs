@@ -39,7 +39,7 @@ pub(crate) const JSON: &str = "application/json";
 /// The connections beyond the limit that stay open until they have read their refusal.
 pub(crate) const MAX_REFUSALS: usize = 32;
 
-/// The time in which a client has to read more of a response, or to send the head of its next request.
+/// The idle timeout: the time within which a client has to read more of a response, or to send the head of its next request.
 const IDLE_TIME: Duration = Duration::from_secs(30);
 /// The size of each socket's send buffer. The server notices that a client reads only when part of this buffer becomes free, and
 /// the system would let it grow to megabytes.
@@ -190,7 +190,8 @@ fn settings() -> http1::Builder {
     settings
 }
 
-/// Returns a whole response, since the library would first wait for a request.
+/// Returns the raw HTTP response for a connection beyond the limit. It is written by hand, since hyper would first wait for a
+/// request.
 fn refusal() -> String {
     let Answer { status, json, .. } =
         Answer::error(ErrorCode::TemporarilyUnavailable, "too many connections are open");
@@ -206,7 +207,8 @@ fn given_up() -> Response {
     response(StatusCode::GATEWAY_TIMEOUT, JSON, Answer::error(ErrorCode::Timeout, text).json)
 }
 
-/// Closing a socket with unread input resets the connection, and the client would lose its response.
+/// Shuts down the sending side, and discards input for a while. Closing a socket with unread input resets the connection, and the
+/// client would lose its response.
 async fn linger(mut stream: TcpStream) {
     stream.shutdown().await.ok();
     timeout(LINGER_TIME, io::copy(&mut stream, &mut io::sink())).await.ok();

@@ -9,7 +9,7 @@ use hyper::{header::HOST, http::uri::Authority};
 
 use crate::cli::listen_address::ListenAddress;
 
-/// The public DNS has no names that end like this.
+/// Domain suffixes that don't exist in the public DNS.
 const PRIVATE_ENDINGS: [&str; 5] = [".localhost", ".local", ".internal", ".home.arpa", ".svc"];
 
 /// Returns the name of a member's machine in the list of members, which can change while it runs.

@@ -10,8 +10,8 @@ use std::{
 
 use tokio::{io::AsyncWrite, net::TcpStream, select, time::sleep};
 
-/// A client that has closed only its sending side looks like one that has left. So both count as connected
-/// for this long.
+/// How long a client still counts as connected after it has closed its sending side. A client that has closed only that side can't
+/// be distinguished from one that has left.
 const HALF_CLOSE_TIME: Duration = Duration::from_secs(3);
 
 /// A connection's socket, with the time since which it is idle. I/O works through a shared reference, so the socket can be watched
@@ -41,8 +41,8 @@ impl<'s> Socket<'s> {
         response
     }
 
-    /// Returns once the client has for this long neither had an open request nor read anything. The library's own timeout does not
-    /// cover a client that stops reading.
+    /// Waits until the client has had no open request, and has read nothing, for `time`. The timeout of hyper does not cover a
+    /// client that stops reading.
     pub(super) async fn until_idle(&self, time: Duration) {
         let idle_time = || self.idle_since().map_or(Duration::ZERO, |since| since.elapsed());
 

@@ -49,7 +49,7 @@ pub(super) struct Header {
     version: u64,
     pub(super) service: String,
     time: String,
-    /// The generation of its cluster, which a restored cluster exceeds.
+    /// The generation of the cluster that was backed up. A cluster that is restored from the backup gets a greater one.
     pub(super) generation: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) origin: Option<u64>,

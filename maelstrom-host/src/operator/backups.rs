@@ -82,10 +82,10 @@ impl<T: OperatorTransport> Operator<T> {
         .await
     }
 
-    /// Begins again whenever the member has dropped the backup.
+    /// Repeats `attempt` whenever the member has dropped the backup.
     ///
-    /// A member keeps only a few, so an attempt may end that of another operator. The waits double and are random, so that one of them
-    /// soon has enough time.
+    /// A member keeps only a few backups, so an attempt may displace that of another operator. The waits use randomized
+    /// exponential backoff, so that one of the operators soon has enough time.
     async fn until_written(&self, attempt: impl AsyncFn() -> Result<Attempt>) -> Result<Summary> {
         let mut backoff = FIRST_BACKOFF;
 

@@ -51,7 +51,8 @@ impl<T: AsRef<Path>> Unfinished<T> {
         Ok(Self { draft, _entry: Entry(path) })
     }
 
-    /// Runs the step that gives the draft its final name. A draft that is half removed never gets there.
+    /// Runs the step that gives the draft its final name. It holds the lock, so a draft that a signal has half removed is never
+    /// published.
     pub(super) fn publish(self, publish: impl FnOnce(T) -> io::Result<()>) -> io::Result<()> {
         let _drafts = lock();
         publish(self.draft)

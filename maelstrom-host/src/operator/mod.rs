@@ -194,7 +194,8 @@ impl<T: OperatorTransport> Operator<T> {
     }
 }
 
-/// Waits for a server that is starting. Unlike [`Operator::retry`], it counts from the first attempt, and gives up after a timeout.
+/// Connects, and retries while a server is starting. Unlike [`Operator::retry`], it counts the time from the first attempt, and
+/// does not retry a timeout error.
 async fn open_connection<T>(connect: impl AsyncFn() -> Result<T>) -> Result<T> {
     let began = Instant::now();
 

@@ -229,7 +229,8 @@ fn on_loopback(address: ListenAddress, own: IpAddr) -> Vec<ListenAddress> {
     }
 }
 
-/// Listens on all interfaces, since the listed address may be that of a router. An address of loopback stays on loopback.
+/// Returns the default listen address of a member: all interfaces, since the listed address may be that of a router. A loopback
+/// address stays on loopback.
 fn default_address(listed: &Address) -> ListenAddress {
     let at = |ip: IpAddr| ListenAddress::Ip((ip, listed.port).into());
 

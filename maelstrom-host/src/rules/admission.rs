@@ -296,8 +296,9 @@ impl<'r> View<'r> {
         Some(Obstacle::PlainService(plain.node.clone()))
     }
 
-    /// Whether nothing shows that this member belongs under the service's name: no directory, no served request, and no second host.
-    /// Only such a member gives way to a plain node, or else one wrong program could stop a cluster.
+    /// Whether this member may be a stray one: neither its directory, nor a served request, nor a second host shows that it
+    /// belongs to the service. Only such a member gives way to a non-replicated node, or else one wrong program could stop a
+    /// cluster.
     fn may_be_stray_member(&self) -> bool {
         let belongs_here =
             |cluster: &Cluster<'_>| cluster.is_verified() || cluster.has_served() || cluster.hosts.len() > 1;

@@ -28,7 +28,7 @@ pub(crate) type Checks = BTreeMap<NodeId, DataCheck>;
 #[derive(Default)]
 pub(crate) struct OperatorView {
     pub(crate) checks: Checks,
-    /// What is wrong with its own link to each listed host.
+    /// What is wrong with the operator's own link to each listed host.
     pub(crate) links: Option<BTreeMap<NodeId, Option<String>>>,
     pub(crate) trust: Option<Trust>,
 }

@@ -41,9 +41,9 @@ pub struct Report {
     pub(crate) suspects: Vec<Work>,
     /// The claim as of the host's last decision. It may lack a new cluster, so use [`claim`](Self::claim()).
     pub(crate) claim: Claim,
-    /// Whether its storage was deleted or moved while it ran.
+    /// Whether the node's storage was deleted or moved while the node ran.
     pub(crate) has_lost_directory: bool,
-    /// Why its probe fails, and the next step. It is a text, so that a later release can have further reasons.
+    /// Why the host's probe fails, and what to do. It is free text, so that a later release can add reasons.
     pub(crate) probe_failure: Option<String>,
     /// Whether no probe has succeeded since its node has started.
     pub(crate) awaits_probe: bool,
@@ -64,11 +64,11 @@ pub struct Report {
 /// The state of a host that connects to the others itself. Failures are texts, so that a later release can have further ones.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Network {
-    /// For each other member in its folder, why it has no connection there.
+    /// For each other member that the host's credentials list, why the host has no connection to it, or `None` if it has one.
     pub(crate) links: BTreeMap<NodeId, Option<String>>,
     /// The seconds until each certificate expires: its own, and those of its clients and operators.
     pub(crate) certificates: BTreeMap<String, u64>,
-    /// Why it can't use the files that are now in its folder.
+    /// Why the host can't use the files that are currently in its credentials folder.
     pub(crate) folder_failure: Option<String>,
     pub(crate) trust: Trust,
 }
@@ -83,11 +83,12 @@ pub struct Servers {
     pub cut_off: Vec<String>,
 }
 
-/// A host's grounds for serving under its service's name. They last while its node is down.
+/// The evidence that a host may serve under its service's name. It stays valid while the node is down.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Claim {
     pub(crate) cluster: Option<Lineage>,
-    /// Whether its data is known to be this service's, because its directory has said so or has been empty.
+    /// Whether the host's data is known to belong to this service, because the directory's identity says so, or the directory was
+    /// empty.
     pub(crate) is_verified: bool,
     /// Whether it has taken requests in this run, at a time when they could succeed.
     pub(crate) has_served: bool,

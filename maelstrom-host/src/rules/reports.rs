@@ -8,7 +8,7 @@ use maelstrom_admin::{Role, Seat, Status};
 use super::clusters::{Cluster, have_unrelated_programs};
 use crate::rules::report::{NodeState, Report, slowdown};
 
-/// The least slowdown while a member is too busy to report one, or sits out its startup wait.
+/// The minimum slowdown factor that is assumed while a member is too busy to report one, or is in its startup wait.
 const BUSY_SLOWDOWN: u32 = 3;
 
 pub(crate) const ID_RULE: &str =
@@ -59,7 +59,7 @@ impl Reports {
         self.most_recent(|member| member.role == Role::Leader)
     }
 
-    /// Returns the members, as the best informed one knows them.
+    /// Returns the list of members according to the leader, or else to the most up-to-date member that has one.
     pub(crate) fn seats(&self) -> Option<&BTreeMap<NodeId, Seat>> {
         let informed = self.leader().or_else(|| self.most_recent(|member| !member.members.is_empty()))?;
         Some(&informed.member.as_ref()?.members)

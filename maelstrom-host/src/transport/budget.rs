@@ -44,8 +44,8 @@ impl Budget {
         Arc::clone(&self.free).try_acquire_many_owned(self.cost(bytes)).ok()
     }
 
-    /// Returns the same payload, which holds its reservation until its last slice is dropped. That also
-    /// bounds a library's queue.
+    /// Reserves capacity for a payload, or returns `None` if there is not enough. The returned bytes hold the reservation until
+    /// their last slice is dropped, which also bounds a library's queue.
     pub fn admit(&self, payload: Bytes) -> Option<Bytes> {
         let reservation = self.try_reserve(payload.len())?;
         Some(Bytes::from_owner(Reserved { payload, _reservation: reservation }))

@@ -27,7 +27,8 @@ pub trait HostTransport {
     /// Refuses the requests that are still on their way, and waits a while for the sent messages to leave.
     async fn close(self);
 
-    /// Whether it takes further output of the node now. Otherwise the host leaves that unread, and soon asks again.
+    /// Whether the transport accepts further output of the node now. If not, the host leaves the output unread, and soon asks
+    /// again.
     fn has_room(&mut self) -> bool {
         true
     }
@@ -103,7 +104,7 @@ pub enum FromMember {
     },
     /// What [`Report::read`] has made of an answer to a status poll.
     Report(Result<Box<Report>>),
-    /// A line was dropped. With its [number](ToNode::number), it has certainly reached nobody.
+    /// A line was dropped. If the notice has the line's [number](ToNode::number), the line has certainly reached nobody.
     NoReceiver {
         receiver: String,
         number: Option<u64>,
@@ -111,7 +112,7 @@ pub enum FromMember {
 }
 
 pub enum FromClient {
-    /// A direct request names this host, and so arrives even if the host takes none.
+    /// A client's request. A direct request names this host, and so arrives even if the host is not taking requests.
     Request {
         inbox: String,
         kind: String,

@@ -32,13 +32,13 @@ pub struct HostStatus {
     /// The types to which its node never replies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub one_way_types: Vec<String>,
-    /// What its node has declared.
+    /// The fields that the node has declared for each request type.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: KnownFields,
     /// Whether the member knows a leader. `None` unless a replicated member has reported it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_leader: Option<bool>,
-    /// Names its connection for clients. With a new one, the replies to earlier requests may be lost.
+    /// The id of the host's connection for clients. When it changes, the replies to earlier requests may be lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

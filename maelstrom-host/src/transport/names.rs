@@ -38,7 +38,7 @@ pub fn is_printable(text: &str) -> bool {
     !text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER)
 }
 
-/// Returns whether a text can be the end of a subject, where it stands only for itself.
+/// Returns whether a text can be the end of a NATS subject: it has no wildcard, whitespace, control character or empty token.
 pub(crate) fn is_literal(text: &str) -> bool {
     let is_special =
         |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');

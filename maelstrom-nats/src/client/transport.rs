@@ -60,12 +60,13 @@ pub(crate) struct Transport {
     next_link: Option<LocalBoxFuture<'static, Result<Link>>>,
     /// Why the last replacement has failed.
     failure: Option<Error>,
-    /// The bytes that had arrived at the last look for congestion, and whether a whole message has come since.
+    /// The number of bytes that had arrived at the last check for congestion. The next field says whether a whole message has
+    /// arrived since.
     received_bytes: u64,
     has_received: bool,
 }
 
-/// A connection, with all that ends when it gives up.
+/// A connection to NATS, with the state that has to be replaced when the connection gives up reconnecting.
 struct Link {
     connection: Connection,
     /// Distinguishes this link's sessions from those of other links.

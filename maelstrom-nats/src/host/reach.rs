@@ -12,7 +12,7 @@ use maelstrom_host::__private::Servers;
 /// The servers and hosts that can be reached through one server.
 #[derive(Clone, Default)]
 pub(crate) struct Reach {
-    /// The positions of the servers that it has a route to, and its own.
+    /// The indices of this server, and of the servers that it has a route to.
     pub(crate) servers: BTreeSet<usize>,
     /// For each host, whether it [has a choice](Servers::has_choice).
     pub(crate) hosts: BTreeMap<NodeId, bool>,

@@ -75,7 +75,8 @@ fn final_values(history: &History) -> BTreeMap<i64, ReadsByNode<'_>> {
     reads
 }
 
-/// Describes the keys that have an acknowledged write, and that each of this many nodes has only ever returned as null in the end.
+/// Describes the keys that have an acknowledged write, but that all of the `nodes` nodes have returned as null in every final
+/// read.
 pub(super) fn lost_writes(history: &History, nodes: usize, quiet: Duration) -> Option<String> {
     let reads = final_values(history);
     let is_lost = |key: &i64| {

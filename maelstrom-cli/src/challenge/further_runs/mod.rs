@@ -88,7 +88,7 @@ impl FurtherRuns {
         );
     }
 
-    /// Notes a run that has had a second chance for this judgement, and has not failed again.
+    /// Counts a run that first had the judgement `first`, and has not failed in its repetition.
     fn note_second_chance(&mut self, first: Judgement) {
         self.late += u64::from(first == Judgement::MaybeLate);
         self.repeated += u64::from(matches!(first, Judgement::Silent | Judgement::Unknown));

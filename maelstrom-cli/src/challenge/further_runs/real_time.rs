@@ -26,7 +26,8 @@ use crate::{
 /// The time limit of a batch. A run that takes longer is cut off, and has no verdict.
 const MAX_BATCH_TIME: Duration = Duration::from_secs(180);
 
-/// The runs of a batch start one after the other, within this time. Together, nodes that start slowly would miss their `init`.
+/// The time within which all runs of a batch are started, one after the other. If they started together, slow nodes would miss
+/// their `init`.
 const MAX_TIME_OF_STARTS: Duration = Duration::from_secs(60);
 
 /// After a batch has fallen behind, the number of runs at once is divided by this.

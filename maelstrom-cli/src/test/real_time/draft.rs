@@ -33,7 +33,7 @@ pub(crate) struct Draft {
     /// A hidden folder in the user's store, so that keeping the files only takes a rename.
     root: PathBuf,
     store: Store,
-    /// Why the journal is not whole. That matters only if the run is kept.
+    /// Why the journal is incomplete. That matters only if the run is kept.
     error: Option<io::Error>,
 }
 

@@ -22,7 +22,8 @@ const NODES_PER_CORE: f64 = 5.0;
 const RATE_PER_CORE: f64 = 100.0;
 const MAX_RUNS_PER_CORE: f64 = 2.0;
 
-/// The part of the machine that runs may fill together once their cost is known, and the most runs that share it.
+/// The fraction of the machine's cores that concurrent runs may use once their cost is known. The next constant bounds the number
+/// of those runs.
 const SHARE_OF_MACHINE: f64 = 0.5;
 const MAX_SIDE_BY_SIDE: f64 = 16.0;
 
@@ -41,7 +42,7 @@ pub(super) fn time_limit(given: Option<Duration>, plan: &Plan) -> Duration {
     given.unwrap_or(DEFAULT_TIME_LIMIT.max(MIN_RUNS * plan.cluster.time_limit))
 }
 
-/// Returns how many runs like this one to make at a time, by what it has cost. Most runs only sleep.
+/// Returns how many runs like this one can be made at a time, judging by its CPU time. Most runs mainly sleep.
 pub(crate) fn runs_like(run: &Run) -> usize {
     run.cpu_time.map_or(1, |cpu_time| runs_that_cost(parallel::cores(), cpu_time, run.duration))
 }

@@ -130,7 +130,7 @@ impl Shrinker<'_> {
 
 type Made = (Attempt, Draft, process::Outcome);
 
-/// Returns the configuration with the rate that its schedule has left, which decides how busy a run keeps the machine.
+/// Returns the configuration with the actual rate of its shrunk schedule, which decides how busy a run keeps the machine.
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
 fn with_actual_rate(config: &ClusterOptions) -> ClusterOptions {
     let steps = config.schedule.as_ref().map_or(&[][..], |schedule| &schedule.steps);

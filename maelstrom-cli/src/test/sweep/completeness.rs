@@ -30,7 +30,7 @@ pub(super) fn remove_repeated(records: &mut Vec<Record>) -> Option<String> {
     ))
 }
 
-/// Describes the missing runs of each sweep. Records without a place can't show any.
+/// Describes the missing runs of each sweep. Records without a `place` are ignored.
 pub(super) fn missing(records: &[Record]) -> Vec<String> {
     let mut sweeps: BTreeMap<(&str, usize), BTreeSet<usize>> = BTreeMap::new();
     for place in records.iter().filter_map(|record| record.place.as_ref()) {

@@ -91,7 +91,8 @@ fn split(jobs: &[Job], at_least: usize) -> (Vec<&Job>, Vec<&Job>) {
     (first, rest)
 }
 
-/// Makes one run, and lowers the number of runs that are `affordable` at a time to its own. Returns a reason to make no more.
+/// Makes one run, and lowers `affordable`, the number of concurrent runs, to what this run's cost allows. Returns the reason to
+/// make no more runs, if there is one.
 fn run(
     job: &Job,
     supervisor: &Supervisor,

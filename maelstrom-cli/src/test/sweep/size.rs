@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::arguments::Test;
 
-/// The number of runs in a shard, and in a table. Their results are kept in memory.
+/// The maximum number of runs in a shard, and in a table. Their results are kept in memory.
 pub(super) const MAX_RUNS: usize = 1_000_000;
 /// The number of combinations of node counts, rates and latencies.
 const MAX_ROWS: usize = 1_000;

@@ -94,7 +94,7 @@ fn mean(records: &[&Record], value: impl Fn(&Record) -> Option<f64>) -> Option<f
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
 
-/// Returns the mean bytes per operation, unless it would be that of only some runs, since others were stored without.
+/// Returns the mean bytes per operation, or `None` if some runs were stored without that figure.
 fn bytes_per_op(records: &[&Record]) -> Option<f64> {
     let are_known =
         records.iter().all(|record| record.bytes_per_op.is_some() || record.messages_per_op.is_none());

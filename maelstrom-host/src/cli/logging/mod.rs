@@ -74,7 +74,7 @@ fn line(level: Level, text: &str) -> String {
     format!("{priority}{time} {label}{}\n", escape(text))
 }
 
-/// Returns the device and the inode, as systemd writes them.
+/// Returns the device and inode numbers of stderr, in the format that systemd uses.
 fn identify_stderr() -> io::Result<String> {
     let metadata = File::from(io::stderr().as_fd().try_clone_to_owned()?).metadata()?;
     Ok(format!("{}:{}", metadata.dev(), metadata.ino()))

@@ -47,7 +47,8 @@ const ONLY_ATTEMPT_TIME: Duration = Duration::from_secs(5);
 /// and a burst would otherwise starve them.
 const BATCH: usize = 128;
 
-/// Starts the task of a call. Only the function is `Send`, since generated clients are not.
+/// A function that starts the task of a call on the client's thread. Only the function is `Send`, not the task, since generated
+/// clients are not `Send`.
 pub(super) type Job = Box<dyn FnOnce(&Scope<'_>, Finished) + Send>;
 /// Callbacks that deliver the results of finished calls. They run only after the messages of those calls have been sent, since the
 /// program may exit as soon as its last call returns.

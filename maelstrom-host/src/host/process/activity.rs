@@ -34,7 +34,7 @@ use crate::rules::{
 /// The number of host ticks (10 s in all) after which an unchanged activity counts as blocking its node. A clock would also count
 /// a suspension of the machine.
 const TICKS_UNTIL_BLOCKED: u64 = 100;
-/// The signals that a process brings upon itself.
+/// The signals that a process causes itself, by an abort or a fault.
 const FAULTS: [Signal; 7] =
     [Signal::ABORT, Signal::BUS, Signal::FPE, Signal::ILL, Signal::SEGV, Signal::SYS, Signal::TRAP];
 
@@ -75,7 +75,7 @@ impl ActivityFile {
         command.env(VARIABLE, format!("/dev/fd/{}", self.file.as_raw_fd()));
     }
 
-    /// Reads the file. Returns the work that blocks the node, once.
+    /// Reads the activity file. Returns the work that blocks the node, but only at the tick at which it first counts as blocking.
     pub(in crate::host) fn tick(&mut self) -> Option<&Work> {
         // The node may be in the middle of a write.
         if let Some(timers) = self.read(FAILING_TIMERS) {

@@ -123,7 +123,8 @@ impl Process {
         sent.ok_or_else(|| Error::temporarily_unavailable("the node is stopping"))
     }
 
-    /// Returns `None` once the node or its output has ended. A line beyond the limit lacks its middle, but is still too long.
+    /// Returns the node's next output line, or `None` once the node or its output has ended. A line beyond the limit has its
+    /// middle removed, but is still longer than the limit.
     pub(super) async fn next_line(&mut self) -> Option<Bytes> {
         self.output.recv().await.map(|(line, _)| line)
     }

@@ -50,8 +50,8 @@ pub(super) async fn pass_on_log(stderr: impl AsyncRead + Unpin) -> io::Result<()
     Ok(())
 }
 
-/// Returns the next line, without its newline. Of a line beyond the limit it returns a byte more than that, and then up to
-/// `tail_bytes` from its end.
+/// Returns the next line, without its newline. For a line longer than `limit`, it returns the first `limit + 1` bytes, followed by
+/// up to `tail_bytes` from the line's end.
 async fn read_line(
     pipe: &mut (impl AsyncBufRead + Unpin),
     limit: usize,

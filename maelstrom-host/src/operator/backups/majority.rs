@@ -25,7 +25,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const RANKING_TIME: Duration = Duration::from_secs(2);
 
 impl<T: OperatorTransport> Operator<T> {
-    /// Runs work that needs a majority. An error names the backups that need none.
+    /// Runs work that needs a majority of the members. If it fails, the error suggests the kinds of backup that need no majority.
     pub(super) async fn with_majority<R>(&self, work: impl Future<Output = Result<R>>) -> Result<R> {
         let mut last_reports = None;
         let result = tokio::select! {

@@ -229,7 +229,8 @@ impl<'d> Exporter<'d> {
     }
 }
 
-/// Returns `None` if the name is too long, or is taken. Some file systems take `Stock` and `stock` for one name.
+/// Creates a new private file. Returns `None` if the name is too long, or is taken. Some file systems treat `Stock` and `stock` as
+/// the same name.
 fn create(directory: &Path, name: &str) -> io::Result<Option<File>> {
     match OpenOptions::new().write(true).create_new(true).mode(0o600).open(directory.join(name)) {
         Err(error) if matches!(error.kind(), ErrorKind::AlreadyExists | ErrorKind::InvalidFilename) => {

@@ -194,7 +194,8 @@ fn add_tables(data: &mut Snapshot, tables: &[Table], description: &Description) 
     Ok(())
 }
 
-/// Fails unless the program has started. Gives the keys of new and changed files the program's spelling.
+/// Evaluates the program's trial start on the data, and fails unless it has succeeded. Rewrites the keys of new and changed files
+/// in the program's spelling.
 fn accept(check: Check, tables: &mut [Table], data: &mut Snapshot, program: &Program) -> Result<Unread> {
     let Check { shapes, own_places, unread, outcome } = check;
 

@@ -13,14 +13,14 @@ const MAX_PATH_BYTES: usize = 200;
 
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct MemberChecksums {
-    /// By each path, the sum of the checksums of its values. The order of the rows has no effect on it.
+    /// For each JSON path, the sum of the checksums of its values. The order of the rows has no effect on a sum.
     sums: BTreeMap<String, u32>,
     /// Whether some paths are left out.
     is_partial: bool,
 }
 
 impl MemberChecksums {
-    /// Returns empty sums for the same paths, so that other rows can't displace them.
+    /// Returns a copy with the same paths and all sums zero, so that new paths in other rows can't displace these paths.
     pub(super) fn emptied(&self) -> Self {
         Self { sums: self.sums.keys().map(|path| (path.clone(), 0)).collect(), is_partial: false }
     }

@@ -53,7 +53,7 @@ pub(crate) enum TableCommand {
 }
 
 impl TableCommand {
-    /// `service` names the backup of a first load.
+    /// Runs the export or the import. `service` is the service's name for the backup of a first load.
     pub(crate) async fn run(self, service: Option<&str>) -> Result<()> {
         match self {
             Self::Export { backup, directory } => export::export(&backup, &directory),

@@ -62,7 +62,7 @@ pub(super) struct UnreadMember {
 
 /// What a start on the data has shown.
 pub(super) struct Check {
-    /// The fields that the start has reached.
+    /// The shape of each durable field that the start has reached.
     pub(super) shapes: BTreeMap<Field, Shape>,
     /// For each part, the storage keys that the program spells differently, mapped to the program's spelling.
     pub(super) own_places: BTreeMap<String, BTreeMap<String, String>>,

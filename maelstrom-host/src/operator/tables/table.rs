@@ -119,7 +119,8 @@ impl Table {
         records
     }
 
-    /// Moves entries to the places that the program has for their keys. Returns the records that do the same to a snapshot.
+    /// Moves entries to the storage keys that the program uses for them. Returns the removals and the puts that do the same to a
+    /// snapshot.
     pub(super) fn respell(&mut self, own_places: &BTreeMap<String, String>) -> Result<[Batch; 2]> {
         let (mut removals, mut puts) = (Batch::default(), Batch::default());
 
@@ -140,13 +141,13 @@ impl Table {
         Ok([removals, puts])
     }
 
-    /// Returns the line of the record at a place of the storage, if this file has it.
+    /// Returns the line of the record with the storage key `place`, if this file has it.
     pub(super) fn line_of(&self, part: &str, place: &str) -> Option<usize> {
         let index = self.entries.binary_search_by(|entry| (*entry.place).cmp(place)).ok()?;
         (part == self.field.part).then_some(self.entries[index].line)
     }
 
-    /// Returns the line of the record that the program has found at this place, or else the first line.
+    /// Returns the line of the record whose storage key was `place` before respelling, or else the first line.
     pub(super) fn line_before_respelling(&self, place: &str) -> usize {
         self.entries.iter().find(|entry| *entry.given_place == *place).map_or(1, |entry| entry.line)
     }

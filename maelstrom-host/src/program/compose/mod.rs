@@ -82,7 +82,8 @@ impl ComposeFile {
         self.project.as_deref()
     }
 
-    /// Takes the project from [`ENVIRONMENT_FILE`], so that the copy in a comment leads to the volumes that are in use.
+    /// Takes the project's name from [`ENVIRONMENT_FILE`], so that the copy of that file in a comment of the Compose file refers
+    /// to the volumes that are in use.
     pub(super) fn follow_environment(&mut self, directory: &Path) {
         // A file without a project works without that file, and has no such comment.
         if let Some(project) = &mut self.project

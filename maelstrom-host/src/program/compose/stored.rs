@@ -20,7 +20,7 @@ pub(in crate::program) struct Stored {
 /// What rewriting the Compose file would lose.
 #[derive(Clone, Copy)]
 pub(in crate::program) enum Edit {
-    /// The Compose file has more than the settings can hold.
+    /// The Compose file has an edit that the settings can't represent.
     OfText,
     /// The settings have changed in both files.
     OfBothFiles,
@@ -51,7 +51,7 @@ impl Stored {
         }))
     }
 
-    /// Returns the names and texts of the files. In this order, an interruption between them loses nothing.
+    /// Returns the names and texts of the files. If they are written in this order, an interruption between them loses nothing.
     pub(in crate::program) fn texts(&self) -> Result<[(&'static str, String); 2]> {
         let text = self.file.to_string();
         let data = Data {

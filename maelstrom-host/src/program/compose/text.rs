@@ -9,7 +9,7 @@ use maelstrom::NodeId;
 
 use super::{ComposeFile, Container, REQUIRED_VARIABLE};
 
-/// A file without this first line is the operator's own.
+/// The first line of a generated Compose file. A file without it is the operator's own.
 pub(super) const HEADER: &str =
     "# `maelstrom-host set-addresses` rewrites this file. Put your changes into compose.override.yaml.";
 pub(super) const FORMER_PORT: &str = "# Reserved for a former member: ";

@@ -10,11 +10,11 @@ use maelstrom_host::__private::FOREIGN_INBOX;
 
 /// The subject on which a probe tests replies. It has the form of the subject of a reply to another account.
 const REPLY: &str = "_R_.$probe.reply";
-/// A subject that no list of permissions has.
-/// A user who may publish here, but no [`REPLY`], is expressly denied replies. Any other may have
-/// `allow_responses`, or no clients in other accounts, so only a real reply can tell.
+/// A subject that no list of permissions names. A user who may publish here, but not on [`REPLY`], is explicitly denied replies.
+/// Any other user may have `allow_responses`, or no clients in other accounts, so only a real reply shows whether replies are
+/// permitted.
 const UNLISTED: &str = "$probe";
-/// The server logs each refusal. So after a harmless one, this many probes leave that message out.
+/// The number of probes that leave a message out after the server has harmlessly refused it. The server logs each refusal.
 const PAUSE: u32 = 60;
 
 #[derive(Default)]
@@ -46,7 +46,7 @@ enum Replies {
     #[default]
     Permitted,
     Refused,
-    /// Real replies pass, although that of the probe is expressly denied.
+    /// Real replies pass, although the probe's reply is explicitly denied.
     OnlyReal,
 }
 
@@ -104,7 +104,7 @@ impl Access {
         };
     }
 
-    /// Takes a message that has no reply subject. Returns whether it is the probe's.
+    /// Records a message that has no reply subject. Returns whether it belongs to the probe.
     pub(super) fn note_message(&mut self, subject: &str) -> bool {
         self.seen.has_request |= subject == self.request;
         subject == self.request
@@ -114,7 +114,7 @@ impl Access {
         self.replies.set(self.replies.get() + u64::from(inbox.starts_with(FOREIGN_INBOX)));
     }
 
-    /// Returns whether the message was the probe's.
+    /// Records that the server has refused a published message. Returns whether the message belonged to the probe.
     pub(super) fn note_refused_message(&mut self, subject: &str) -> bool {
         let is_probe = [&*self.request, REPLY, UNLISTED].contains(&subject);
 

@@ -26,7 +26,8 @@ use crate::{
 
 /// The least time between two attempts to connect, or to learn the server's `max_payload`.
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
-/// Both connections are in the queue group for this long. No server confirms that the others have heard of a subscription.
+/// How long the old and the new connection are both in the queue group. No server confirms that the other servers have heard of a
+/// subscription.
 const OVERLAP_TIME: Duration = Duration::from_secs(1);
 /// The timeout for draining an old connection.
 const DRAIN_TIME: Duration = Duration::from_secs(2);
@@ -121,7 +122,7 @@ impl Clients {
         }
     }
 
-    /// Lets the current connection outlast the members' session.
+    /// Marks the current connection as leaving, so that it is kept for draining when the members' session ends.
     pub(super) fn prepare_to_leave(&mut self) {
         if let Some(link) = &mut self.current {
             link.is_leaving = true;

@@ -32,8 +32,8 @@ pub(super) const USER: &str = "node";
 pub(super) const QUEUE_GROUP: &str = "nodes";
 /// The capacity of each subscription, in messages. A task empties the subscriptions at once, so it is only needed for a burst.
 const CAPACITY: usize = 16_384;
-/// The host waits while its queue is full, so this capacity suffices for the pieces and pings of the longest
-/// line to four members.
+/// The capacity of the library's queue of outgoing messages. The host waits while the queue is full, so it is large enough for the
+/// pieces and pings of the longest line to four members.
 const QUEUE_CAPACITY: usize = 8_192;
 /// The capacity for unsent messages to nodes, beyond which they are dropped. The largest batch fits in once for each of four
 /// members.

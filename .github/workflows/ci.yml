@@ -47,6 +47,15 @@ jobs:
       - uses: actions/checkout@v7
       - run: cargo test -p portable-tests --locked
 
+  # The generated suites and the long searches. In `.ci/run` they would take a third of the time.
+  deep:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/soak deep
+
   # The first command of the README. In `.ci/run` it would take a quarter of the time, since it is another build.
   demo:
     runs-on: ubuntu-24.04

@@ -125,14 +125,17 @@ pub struct Header {
     pub members_since: Option<LogId>,
     /// The names that may be members, once an operator has added or removed one.
     pub chosen: Option<BTreeSet<NodeId>>,
-    /// The number of chunks of a backup that have been loaded. The next field says whether those were all.
+    /// The number of chunks of a backup that have been loaded.
     pub loaded_chunks: u64,
+    /// Whether all chunks of that backup have been loaded.
     pub is_loaded: bool,
-    /// The last [`Command::Begin`], and the number of batches since.
+    /// The log id of the last [`Command::Begin`].
     pub begun: Option<LogId>,
+    /// The number of batches since `begun`.
     pub batches: u64,
-    /// The nonce from the [seal](Seal) of this instance's first batch. The checksum below is from the seal of the last batch.
+    /// The nonce from the [seal](Seal) of this instance's first batch.
     pub nonce: Option<u32>,
+    /// The checksum from the seal of the last batch.
     pub checksum: Option<u32>,
     /// The latest of the earlier instances.
     #[serde(default)]

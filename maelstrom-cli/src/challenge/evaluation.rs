@@ -20,7 +20,8 @@ pub(super) enum Criterion {
     MaximumLatency { below_ms: f64 },
     /// [Few messages](EFFICIENT_BELOW) per operation, or fewer than another program had in its latest correct run of a challenge.
     FewerMessagesThan { challenge: &'static str },
-    /// A lower median latency of operations than in the run of `challenge`, if the number of messages is compared with that run.
+    /// A lower median operation latency than in another program's latest correct run of `challenge`. The latency is only reported if
+    /// there is no such run, or if this run already sends few messages per operation.
     LowerLatencyThan { challenge: &'static str },
     /// Requests to a service: reported only, since no test can tell whether the solution is built on it.
     Uses { service: &'static str },

@@ -17,7 +17,8 @@ use crate::cli::signals::Signals;
 
 /// A shell reports a program that a signal has ended with this status plus the signal's number.
 const SIGNAL_STATUS: i32 = 128;
-/// The maximum number of attempts to remove a draft. The command may add a file to a directory while that is being removed.
+/// The maximum number of attempts to remove a temporary file or directory after a signal. The interrupted command is still running,
+/// and may add a file to the directory meanwhile.
 const MAX_REMOVALS: usize = 100;
 
 /// The drafts to remove on a signal. Once a signal has arrived, the mutex stays locked until the process has ended.

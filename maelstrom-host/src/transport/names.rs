@@ -15,7 +15,7 @@ pub(crate) fn given_name(name: &str) -> Option<&str> {
     (name != UNNAMED).then_some(name)
 }
 
-/// Returns the name that people see, or an error if the given one is not allowed.
+/// Returns the given name of a service, or the default name. Fails if the name is empty or has a character that is not allowed.
 pub fn service_name(given: Option<&str>) -> Result<&str> {
     let name = given.unwrap_or(UNNAMED);
     let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');

@@ -23,7 +23,7 @@ pub enum Laziness {
 
 pub struct Lazy {
     laziness: Laziness,
-    /// A read of a counter looks like one of a set.
+    /// The workload's name. It decides the reply to `read`, since that request looks the same for a counter and a set.
     workload: String,
     /// The offset of the next message to a log.
     offset: u64,

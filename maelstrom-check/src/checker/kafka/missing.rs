@@ -9,7 +9,7 @@ use crate::history::{History, Kind, Operation, Process};
 /// What the successful polls at the end of a history show.
 #[derive(Debug, Default)]
 pub(super) struct LastPolls {
-    /// How far each key was read.
+    /// For each key, the greatest offset that the final polls returned, and when the last poll that returned nothing for it began.
     by_key: HashMap<usize, Reach>,
     /// The position at which the last successful poll began, in a history without a final phase.
     unmarked: Option<usize>,

@@ -33,8 +33,8 @@ const MIN_ORIGINALS: usize = 256;
 pub(crate) struct Store {
     /// The state that the node reads. The `Gossip` field shares it between the steps of the protocol.
     view: Rc<dyn Replicated>,
-    /// A second state that merges only the deltas that are fully understood or sealed. It is `None` until `view` contains other
-    /// deltas too.
+    /// A second state that merges only the deltas that this version decodes without loss, or that are sealed (see `has_sealed`).
+    /// It is `None` until `view` contains other deltas too.
     understood: Option<Box<dyn Replicated>>,
     /// The deltas that are neither fully understood nor sealed, and are kept verbatim.
     verbatim: BTreeSet<Delta>,

@@ -30,7 +30,8 @@ pub(super) struct ValueCounts {
 /// The names of the random values in one replay.
 pub(super) struct Names<'c> {
     value_counts: &'c ValueCounts,
-    /// The name of each random value, indexed by the value's text as it would appear in a JSON key.
+    /// Maps each random value to the name in its placeholder, which says where the value first appeared. Values are indexed as text,
+    /// so a number and the same number as a JSON key share a name.
     origins: BTreeMap<String, String>,
 }
 

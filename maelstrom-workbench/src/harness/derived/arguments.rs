@@ -72,7 +72,8 @@ pub(super) struct Arguments<'a> {
     pub(super) unix_time: Duration,
     /// Whether the handler has refused all calls so far, or the argument's type keeps refusing the drawn values.
     pub(super) is_refused: bool,
-    /// Whether the type has refused a value for this argument. Literals and long lists would seldom fare better.
+    /// Whether an earlier value for this argument failed to deserialize. If so, no literals or long lists are drawn, since they would
+    /// probably fail too.
     pub(super) is_retry: bool,
     pub(super) is_follow_up: bool,
     /// The values of the earlier call that this call follows up, or else of the call from which the last value was taken.

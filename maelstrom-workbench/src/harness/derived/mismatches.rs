@@ -43,7 +43,7 @@ impl DerivedLoad {
             match of_versions.map(|mut mismatches| mismatches.pop()) {
                 None => _ = understood.insert(&op.f),
                 Some(Some(CallMismatch { text, is_of_value })) => {
-                    _ = mismatches.insert((&op.f, is_of_value), text)
+                    _ = mismatches.insert((&op.f, is_of_value), text);
                 }
                 // Another load may send anything.
                 Some(None) if self.written_loads > 0 => {}

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::{FaultWindow, micros, text};
 use crate::base::history::{History, Kind, Operation, Process};
 
-/// The maximum length of the name or the value of an action, in bytes.
+/// The length in bytes to which the report truncates the name and the value of a nemesis action.
 const MAX_TEXT: usize = 200;
 
 /// The verbs that end faults, each with the verbs that begin those faults. In an action such as `stop-partition`, the subject

@@ -142,7 +142,7 @@ impl Coverage {
         self.sometimes.iter().filter(|name| self.times_reached(name) == [0, 0]).map(String::as_str)
     }
 
-    /// Returns the number of runs, short ones included, and the number of branches in which a property held.
+    /// Returns how often the property `name` held, as `[runs, branches]`. Short runs count as runs.
     fn times_reached(&self, name: &str) -> [usize; 2] {
         [&self.reached, &self.reached_in_branches].map(|counts| counts.get(name).copied().unwrap_or_default())
     }

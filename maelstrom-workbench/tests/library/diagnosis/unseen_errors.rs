@@ -63,7 +63,7 @@ impl Unlucky {
             ErrorSource::Task => ctx.spawn(async |_, _| Err(Error::abort("out of luck"))),
             ErrorSource::OneWay => ctx.send("n1", &json!({"type": "note", "number": "one"})),
             ErrorSource::Request => {
-                drop(ctx.rpc::<serde_json::Value, _>("n1", &json!({"type": "ask"})).await)
+                drop(ctx.rpc::<serde_json::Value, _>("n1", &json!({"type": "ask"})).await);
             }
             ErrorSource::Reply => {
                 let request = json!({"type": "ask", "pairs": {}});

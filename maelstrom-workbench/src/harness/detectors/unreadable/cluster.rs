@@ -126,7 +126,8 @@ impl Unreadable {
         warnings
     }
 
-    /// Returns the first of each kind of error that no client has seen.
+    /// Returns the errors inside nodes that reached no client, such as a failed task. Of errors that differ only in numbers, only
+    /// the first is returned.
     pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
         self.unseen.firsts()
     }

@@ -160,7 +160,7 @@ impl Handover {
             match self.style.disruption {
                 Some(LinkDisruption::Drop) => controls.block_link([node, peer], round_trip * 3 / 4),
                 Some(LinkDisruption::Hold(round_trips)) => {
-                    controls.hold_link([node, peer], round_trips * round_trip)
+                    controls.hold_link([node, peer], round_trips * round_trip);
                 }
                 None => {}
             }

@@ -135,7 +135,18 @@ async fn surplus_connections_keep_no_other_holder_out() {
     }
 
     assert_all_are_served(&service).await;
-    host.until_logged("closed the connection of the client `greedy`").await;
+
+    // A connection is evicted only while all slots are taken, so the greedy client refills those that have gone idle.
+    for attempt in 0.. {
+        if host.log().contains("closed the connection of the client `greedy`") {
+            break;
+        }
+        assert!(attempt < 200, "no connection of the greedy client was evicted");
+
+        let refills = join_all((0..20).map(|_| service.connect("shop/greedy", "requests"))).await;
+        open.push(refills.into_iter().flatten().collect());
+        open.push(vec![service.connect("client", "requests").await.unwrap()]);
+    }
 }
 
 async fn an_oversized_frame_is_refused_by_its_length() {

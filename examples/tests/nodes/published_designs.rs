@@ -94,7 +94,8 @@ fn fixed_raft_passes_a_short_search() {
 }
 
 #[test]
-fn fixed_epaxos_passes_a_short_search() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_fixed_epaxos_passes_a_short_search() {
     epaxos::cluster(Variant::Fixed).explore(SHORT_SEARCH_RUNS).assert_valid();
 }
 

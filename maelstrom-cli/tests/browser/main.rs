@@ -50,8 +50,8 @@ fn main() {
 
     // The longest ones come first, since several run at the same time.
     let tests = tests![
-        generated::whole_runs_are_told_truly,
-        generated::shrunk_runs_are_told_truly,
+        generated::deep_whole_runs_are_told_truly,
+        generated::deep_shrunk_runs_are_told_truly,
         generated::traces_are_told_truly,
         generated::lost_values_stale_reads_and_panics_are_counted_and_followed,
         views::a_live_run_keeps_its_view_when_it_reloads,

@@ -61,7 +61,8 @@ macro_rules! checks {
 include!("checks.rs");
 
 #[test]
-fn each_mistake_shows_its_own_symptom() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_each_mistake_shows_its_own_symptom() {
     let check = |name| {
         protocol::CHECKS
             .iter()

@@ -28,7 +28,7 @@ use self::{failures::Failure, record::Record};
 /// The sorts of rows and lines that were checked. Without them, a test could pass by finding none.
 type Seen = BTreeSet<&'static str>;
 
-pub(crate) fn whole_runs_are_told_truly(driver: &Driver) {
+pub(crate) fn deep_whole_runs_are_told_truly(driver: &Driver) {
     let sorts = "fold, reply, status, late, restart, start, stopped, left out, \
         operation line, status line, message line, fault line, partition, received nothing, held, killed, paused, clock, \
         passed, dropped, duplicated, reordered, delayed, upgraded, downgraded, disk, join, left, \
@@ -36,7 +36,7 @@ pub(crate) fn whole_runs_are_told_truly(driver: &Driver) {
     check(driver, [0, 1, 4], failures::whole_runs, sorts, check_steps);
 }
 
-pub(crate) fn shrunk_runs_are_told_truly(driver: &Driver) {
+pub(crate) fn deep_shrunk_runs_are_told_truly(driver: &Driver) {
     let sorts = "reply, stopped, in flight, failing step, drop line, copy line, arrival line, absence line, hold line, \
         body, stopped line, followed steps";
     check(driver, some_seeds(8), failures::shrunk_runs, sorts, check_steps);

@@ -129,7 +129,8 @@ impl Log {
 }
 
 #[test]
-fn the_operations_of_other_clients_are_removed() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_the_operations_of_other_clients_are_removed() {
     let report = Simulation::<Log>::without_model()
         .nodes(3)
         .load(|log, _| log.write().into())

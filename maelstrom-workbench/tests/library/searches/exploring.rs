@@ -86,7 +86,8 @@ fn a_failing_run_is_the_one_of_find() {
 }
 
 #[test]
-fn no_run_has_a_fault_that_the_test_has_not_declared() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_no_run_has_a_fault_that_the_test_has_not_declared() {
     let test = || {
         clerk()
             .always("no stamp comes twice", |nodes| {

@@ -217,7 +217,8 @@ fn nodes_that_are_slow_to_begin_are_not_silent() {
 }
 
 #[test]
-fn messages_are_late_before_and_after_a_restart() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_messages_are_late_before_and_after_a_restart() {
     let test = || listeners().survives([Nemesis::kills(), Nemesis::reordering()]).strategy("stragglers");
 
     // A restarted node counts from zero, so only its own ticks tell whether one was overtaken.

@@ -84,7 +84,8 @@ fn locks(scale: u32) -> Simulation<Worker> {
 }
 
 #[test]
-fn a_bug_is_found_at_every_time_scale_unless_the_delays_are_bounded() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_bug_is_found_at_every_time_scale_unless_the_delays_are_bounded() {
     for scale in [1, 10, 100, 1_000] {
         let unit = Duration::from_millis(scale.into());
 

@@ -285,7 +285,8 @@ fn shrinking_keeps_the_load_of_which_a_share_has_to_succeed() {
 }
 
 #[test]
-fn a_search_skips_the_runs_that_it_has_starved_or_overloaded() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_search_skips_the_runs_that_it_has_starved_or_overloaded() {
     let starved = typed_set(Flaw::None).eventually("it has 30", |nodes| sizes(nodes).all(|size| size >= 30));
     let overloaded = typed_set(Flaw::None).always("it has room", |nodes| sizes(nodes).all(|size| size <= 75));
     let not_upgraded = typed_set(Flaw::AnswersEarly)

@@ -186,7 +186,8 @@ fn tokens_that_the_first_of_many_operations_start_get_none() {
 }
 
 #[test]
-fn chains_that_pile_up_end_a_run_that_could_not_finish() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_chains_that_pile_up_end_a_run_that_could_not_finish() {
     for habit in [Behaviour::Circles, Behaviour::Returns] {
         let run = ring(habit).rate(1000.0).time_limit(Duration::from_secs(60)).run_seed(0);
         let text = run.explanations().join("\n");

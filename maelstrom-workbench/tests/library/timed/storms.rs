@@ -128,7 +128,8 @@ fn explanations(habit: Behaviour) -> (Verdict, String) {
 }
 
 #[test]
-fn a_message_that_multiplies_is_named() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_message_that_multiplies_is_named() {
     let cases = [
         (Behaviour::ForwardsAll, &["rumor"][..]),
         (Behaviour::CountsHops, &["rumor"]),

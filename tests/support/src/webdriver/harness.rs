@@ -32,7 +32,9 @@ pub fn run(tests: &[BrowserTest]) -> ! {
             test(driver.as_ref().as_ref().map_err(|missing| format!("there is {missing}"))?);
             Ok(())
         };
-        Trial::test(name, run).with_ignored_flag(is_ignored)
+
+        // `cargo deep-tests` runs the tests whose names begin with `deep_`.
+        Trial::test(name, run).with_ignored_flag(is_ignored || name.contains("::deep_"))
     });
 
     let mut arguments = Arguments::from_args();

@@ -39,7 +39,7 @@ jobs:
         with: { node-version: 26 }
       - run: .ci/run
 
-  # A node and its in-process tests, which `.ci/run` only type-checks for Windows.
+  # A node and its in-process tests, which `.ci/soak features` only type-checks for Windows.
   windows:
     runs-on: windows-2025
     timeout-minutes: 30
@@ -47,7 +47,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: cargo test -p portable-tests --locked
 
-  # The generated suites and the long searches. In `.ci/run` they would take a third of the time.
+  # The generated suites and the long searches. In `.ci/run` they would take almost half of the time.
   deep:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -55,6 +55,19 @@ jobs:
       - uses: actions/checkout@v7
       - uses: Swatinem/rust-cache@v2
       - run: .ci/soak deep
+
+  # Each feature set is a build of its own, so these are not in `.ci/run`.
+  features:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:
+      # A new lint must not block a release.
+      RUSTUP_TOOLCHAIN: "1.100.1"
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/soak features
 
   # The first command of the README. In `.ci/run` it would take a quarter of the time, since it is another build.
   demo:

@@ -76,7 +76,9 @@ fn unknown_field(kind: &str, name: &str, hint: &str) -> Error {
     Error::malformed_request(format_args!("`{kind}`: unknown field `{}`{hint}", shortened(name)))
 }
 
-/// Returns the least number of letters to add, remove, replace or swap with their neighbours. Case does not count.
+/// Returns the edit distance (optimal string alignment) of two names, ignoring case.
+///
+/// `strsim` has this function too. But the macro already uses that crate, so each node would compile it a second time.
 pub(crate) fn distance(one: &str, other: &str) -> usize {
     let [one, other] = [one, other].map(|name| name.to_lowercase().chars().collect::<Vec<_>>());
 

@@ -177,23 +177,44 @@ mod tutorial {
     }
 }
 
+/// Checks a counter of the async tutorial under partitions.
+fn assert_counts<N: maelstrom::Node>() {
+    use std::time::Duration;
+
+    use maelstrom_workbench::{Simulation, nemesis::Nemesis, workload};
+
+    Simulation::<N>::new(workload::GCounter)
+        .nodes(3)
+        .rate(20.0)
+        .time_limit(Duration::from_secs(10))
+        .nemesis(Nemesis::partitions().interval(Duration::from_secs(3)))
+        .seeds(0..2)
+        .run()
+        .assert_valid();
+}
+
+/// Checks a node of the async tutorial with the Kafka workload.
+fn assert_keeps_logs<N: maelstrom::Node>() {
+    use std::time::Duration;
+
+    use maelstrom_workbench::{Simulation, workload::Kafka};
+
+    Simulation::<N>::new(Kafka::default())
+        .nodes(2)
+        .clients_per_node(2)
+        .rate(100.0)
+        .time_limit(Duration::from_secs(10))
+        .seeds(0..2)
+        .run()
+        .assert_valid();
+}
+
 mod async_tutorial_with_peers {
     page!("counter-with-peers.rs");
 
     #[test]
     fn the_counter_survives_partitions() {
-        use std::time::Duration;
-
-        use maelstrom_workbench::{Simulation, nemesis::Nemesis, workload};
-
-        Simulation::<Counter>::new(workload::GCounter)
-            .nodes(3)
-            .rate(20.0)
-            .time_limit(Duration::from_secs(10))
-            .nemesis(Nemesis::partitions().interval(Duration::from_secs(3)))
-            .seeds(0..2)
-            .run()
-            .assert_valid();
+        super::assert_counts::<Counter>();
     }
 }
 
@@ -202,18 +223,7 @@ mod async_tutorial_with_store {
 
     #[test]
     fn the_counter_survives_partitions() {
-        use std::time::Duration;
-
-        use maelstrom_workbench::{Simulation, nemesis::Nemesis, workload};
-
-        Simulation::<Counter>::new(workload::GCounter)
-            .nodes(3)
-            .rate(20.0)
-            .time_limit(Duration::from_secs(10))
-            .nemesis(Nemesis::partitions().interval(Duration::from_secs(3)))
-            .seeds(0..2)
-            .run()
-            .assert_valid();
+        super::assert_counts::<Counter>();
     }
 }
 
@@ -222,18 +232,7 @@ mod async_tutorial_in_one_file {
 
     #[test]
     fn the_logs_are_valid() {
-        use std::time::Duration;
-
-        use maelstrom_workbench::{Simulation, workload::Kafka};
-
-        Simulation::<Logs>::new(Kafka::default())
-            .nodes(2)
-            .clients_per_node(2)
-            .rate(100.0)
-            .time_limit(Duration::from_secs(10))
-            .seeds(0..2)
-            .run()
-            .assert_valid();
+        super::assert_keeps_logs::<Logs>();
     }
 }
 
@@ -242,18 +241,7 @@ mod async_tutorial {
 
     #[test]
     fn the_logs_are_valid_after_the_split() {
-        use std::time::Duration;
-
-        use maelstrom_workbench::{Simulation, workload::Kafka};
-
-        Simulation::<Logs>::new(Kafka::default())
-            .nodes(2)
-            .clients_per_node(2)
-            .rate(100.0)
-            .time_limit(Duration::from_secs(10))
-            .seeds(0..2)
-            .run()
-            .assert_valid();
+        super::assert_keeps_logs::<Logs>();
     }
 }
 
